@@ -9,12 +9,12 @@ use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
 
 /// A laptop and a phone, on which the panels are sheets.
-const SIZES: [(u32, u32); 2] = [(1440, 900), (PHONE, 844)];
-const PHONE: u32 = 390;
+const SIZES: [(u32, u32); 2] = [(1440, 900), (PHONE_WIDTH, 844)];
+const PHONE_WIDTH: u32 = 390;
 
 /// The number of retries before a misplaced part fails the test.
 const MAX_LAYOUT_CHECKS: u32 = 20;
-const PAUSE: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A frame in an empty document: a window can be neither as narrow as a phone nor exactly as high
 /// as is asked for.
@@ -72,29 +72,31 @@ const MISPLACED: &str = "const wrong = [];
     return wrong;";
 
 /// A first visit: few parts are shown, the tour is offered, and the cluster runs.
-pub(crate) async fn first_visit(page: &Page) -> Outcome {
+pub(crate) async fn check_first_visit(page: &Page) -> Outcome {
     page.open_app("?mode=watch&speed=1000").await?;
     page.find("button", "Take the tour").await?;
     page.wait_for_leader_except(&[]).await?;
     page.find("textbox", "Key").await?;
     assert!(page.find_all("tab", "Events").await?.is_empty(), "a first visit shows no panel");
-    is_in_order(page, "a first visit").await
+    assert_layout_is_correct(page, "a first visit").await
 }
 
-/// The page with all panels, while messages travel.
-pub(crate) async fn all_of_it(page: &Page, site: &Site) -> Outcome {
+/// Checks the layout of a running cluster in study mode, at each of `SIZES`.
+pub(crate) async fn check_layout_with_all_panels(page: &Page, site: &Site) -> Outcome {
     let driver = page.driver();
     driver.goto(site.blank_page_url()).await?;
     let address = format!("{}?mode=study&speed=1000&seed=4", site.url());
     let frame = driver.execute(FRAME, vec![json!(address)]).await?.element()?;
+
     for (width, height) in SIZES {
         driver.enter_default_frame().await?;
         driver.execute(RESIZE, vec![frame.to_json()?, json!(width), json!(height)]).await?;
         frame.clone().enter_frame().await?;
+
         page.wait_for_leader_except(&[]).await?;
         let context = format!("{width}x{height}");
-        is_in_order(page, &context).await?;
-        if width > PHONE {
+        assert_layout_is_correct(page, &context).await?;
+        if width > PHONE_WIDTH {
             page.click("tab", "Inspector").await?;
         }
         assert_eq!(page.run_js(FIND_TRUNCATED_CONTROLS).await?, json!([]), "{context}");
@@ -103,14 +105,14 @@ pub(crate) async fn all_of_it(page: &Page, site: &Site) -> Outcome {
     Ok(())
 }
 
-async fn is_in_order(page: &Page, context: &str) -> Outcome {
+async fn assert_layout_is_correct(page: &Page, context: &str) -> Outcome {
     let width = page.run_js("return innerWidth").await?.as_f64().unwrap_or_default();
     page.wait_until(&format!("cards on the stage, {context}"), async || {
         poll_cards_fit(page, 5, width).await
     })
     .await?;
     page.wait_until(&format!("something painted on the stage, {context}"), async || {
-        is(page, PAINTED).await
+        poll_script(page, PAINTED).await
     })
     .await?;
     // Sheets may still be moving after a resize.
@@ -120,11 +122,11 @@ async fn is_in_order(page: &Page, context: &str) -> Outcome {
         if misplaced == json!([]) {
             return Ok(());
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
     panic!("misplaced, {context}: {misplaced}; {}", page.describe_for_failure().await);
 }
 
-async fn is(page: &Page, question: &str) -> WebDriverResult<Option<()>> {
-    Ok((page.run_js(question).await? == Value::Bool(true)).then_some(()))
+async fn poll_script(page: &Page, script: &str) -> WebDriverResult<Option<()>> {
+    Ok((page.run_js(script).await? == Value::Bool(true)).then_some(()))
 }

@@ -39,85 +39,87 @@ const STORY_TIMEOUT: Duration = code::DUEL_TIMEOUT.saturating_add(Duration::from
 const SCREENSHOT_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[tokio::test]
-async fn firefox_plays_the_main_stories() -> Outcome {
-    play(Engine::Firefox).await
+async fn firefox_passes_the_main_scenarios() -> Outcome {
+    check_main_scenarios(Engine::Firefox).await
 }
 
 #[tokio::test]
-async fn webkit_plays_the_main_stories() -> Outcome {
-    play(Engine::WebKit).await
+async fn webkit_passes_the_main_scenarios() -> Outcome {
+    check_main_scenarios(Engine::WebKit).await
 }
 
 #[tokio::test]
-async fn firefox_plays_the_page_as_one_file() -> Outcome {
-    play_handout(Engine::Firefox).await
+async fn firefox_runs_the_standalone_html_file() -> Outcome {
+    check_standalone_html(Engine::Firefox).await
 }
 
 #[tokio::test]
-async fn webkit_plays_the_page_as_one_file() -> Outcome {
-    play_handout(Engine::WebKit).await
+async fn webkit_runs_the_standalone_html_file() -> Outcome {
+    check_standalone_html(Engine::WebKit).await
 }
 
-async fn play_handout(engine: Engine) -> Outcome {
+async fn check_standalone_html(engine: Engine) -> Outcome {
     let address = handout::save_html(&format!("{engine:?}.html"), &handout::PLAIN_HTML);
-    let play = async |page: &Page| {
-        let told = StoryRunner { engine, page };
+    let scenarios = async |page: &Page| {
+        let runner = StoryRunner { engine, page };
         if sweep::is_full() {
-            told.story("a reload and a lesson in one file", handout::check_reload_and_lesson(page))
+            runner
+                .run("a reload and a lesson in one file", handout::check_reload_and_lesson(page))
                 .await;
         }
-        told.story("a search in one file", handout::check_offline_search(page)).await;
+        runner.run("a search in one file", handout::check_offline_search(page)).await;
         Ok(())
     };
-    engine.start_driver("handout").await.with_browser(&address, play).await
+    engine.start_driver("handout").await.with_browser(&address, scenarios).await
 }
 
-async fn play(engine: Engine) -> Outcome {
+async fn check_main_scenarios(engine: Engine) -> Outcome {
     let site = Site::start().await;
     let running = engine.start_driver("stories").await;
-    let play = async |page: &Page| {
-        let told = StoryRunner { engine, page };
-        told.story("early input", stories::check_early_input(page)).await;
-        told.story("a first visit", looks::first_visit(page)).await;
-        told.story("a lesson", lesson(page)).await;
-        told.story("a reload", reload(page)).await;
-        told.story(
-            "the search",
-            stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction),
-        )
-        .await;
+    let scenarios = async |page: &Page| {
+        let runner = StoryRunner { engine, page };
+        runner.run("early input", stories::check_early_input(page)).await;
+        runner.run("a first visit", looks::check_first_visit(page)).await;
+        runner.run("a lesson", check_lesson(page)).await;
+        runner.run("a reload", check_reload(page)).await;
+        runner
+            .run(
+                "the search",
+                stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction),
+            )
+            .await;
         if sweep::is_full() {
-            told.story("the main journey", main_journey(page)).await;
-            told.story("rewind and a link", rewind_and_link(page)).await;
-            told.story("a program", code::check_counterexample_search(page)).await;
-            told.story("Paxos", code::check_paxos_lesson(page)).await;
-            told.story("Paxos's duel", code::check_paxos_duel(page)).await;
-            told.story("a stage", course::stage(page)).await;
-            told.story("the desk", course::desk(page)).await;
-            told.story("a Go lab", go_lab(page, engine)).await;
+            runner.run("the main journey", check_main_journey(page)).await;
+            runner.run("rewind and a link", check_rewind_and_link(page)).await;
+            runner.run("a program", code::check_counterexample_search(page)).await;
+            runner.run("Paxos", code::check_paxos_lesson(page)).await;
+            runner.run("Paxos's duel", code::check_paxos_duel(page)).await;
+            runner.run("an exercise", course::check_exercise(page)).await;
+            runner.run("the gradebook", course::check_gradebook(page)).await;
+            runner.run("a Go lab", check_go_lab(page, engine)).await;
         }
-        told.story("looks", looks::all_of_it(page, &site)).await;
+        runner.run("looks", looks::check_layout_with_all_panels(page, &site)).await;
         Ok(())
     };
-    running.with_browser(&site.url(), play).await
+    running.with_browser(&site.url(), scenarios).await
 }
 
-async fn main_journey(page: &Page) -> Outcome {
+async fn check_main_journey(page: &Page) -> Outcome {
     page.open_app("?seed=2&speed=2000").await?;
     stories::check_main_journey(page).await
 }
 
-async fn go_lab(page: &Page, engine: Engine) -> Outcome {
+async fn check_go_lab(page: &Page, engine: Engine) -> Outcome {
     let (kvorum, copy) = (env!("CARGO_BIN_EXE_kvorum"), format!("{engine:?}"));
     lab::check_run_and_search(page, &Lab::serve(kvorum, "fixed-leader", &copy, &[]).await).await
 }
 
-async fn lesson(page: &Page) -> Outcome {
+async fn check_lesson(page: &Page) -> Outcome {
     page.open_app("?seed=1&speed=2000").await?;
     stories::check_lesson(page, LESSONS[1].text).await
 }
 
-async fn rewind_and_link(page: &Page) -> Outcome {
+async fn check_rewind_and_link(page: &Page) -> Outcome {
     page.open_app("?seed=3&speed=2000").await?;
     stories::check_rewind_and_fork(page).await?;
     let (link, digest, time) = stories::read_share_dialog(page).await?;
@@ -125,24 +127,24 @@ async fn rewind_and_link(page: &Page) -> Outcome {
     stories::check_same_run_from_link(page, (&link, &digest, &time)).await
 }
 
-async fn reload(page: &Page) -> Outcome {
+async fn check_reload(page: &Page) -> Outcome {
     page.open_app(stories::FAST_QUERY).await?;
     stories::check_run_survives_reload(page).await
 }
 
-/// Plays stories in one browser engine, and prints their progress.
+/// Runs stories in one browser engine, and prints their progress.
 struct StoryRunner<'a> {
     engine: Engine,
     page: &'a Page,
 }
 
 impl StoryRunner<'_> {
-    /// Plays a story to its end, and prints how long it took.
+    /// Runs a story to its end, and prints how long it took.
     ///
     /// # Panics
     /// If the story fails or times out. The message names the engine and the story, and describes
     /// the page.
-    async fn story(&self, name: &str, story: impl Future<Output = Outcome>) {
+    async fn run(&self, name: &str, story: impl Future<Output = Outcome>) {
         let Self { engine, page } = self;
         let started = Instant::now();
         let failure = match timeout(STORY_TIMEOUT, story).await {

@@ -6,14 +6,15 @@ use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// With reduced motion a theme changes at once, and not from parent to child, one frame after the
-/// other.
+/// Transitions could spread the new colors from parent to child over several frames.
 #[tokio::test]
-async fn with_less_motion_a_theme_changes_at_once() -> Outcome {
+async fn with_reduced_motion_a_theme_change_takes_effect_at_once() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
             page.open_paused_cluster("").await?;
-            let ask = "const [done] = arguments;
+
+            // Compare the colors before the change, right after it, and 20 frames later.
+            let script = "const [done] = arguments;
                 const colors = () => [...document.querySelectorAll('.controls *, .card *')]
                     .map(it => getComputedStyle(it).color).join();
                 const before = colors();
@@ -22,22 +23,25 @@ async fn with_less_motion_a_theme_changes_at_once() -> Outcome {
                 const frames = left => left ? requestAnimationFrame(() => frames(left - 1))
                     : done([before !== at_once, at_once === colors()]);
                 frames(20);";
-            let answer = page.driver().execute_async(ask, Vec::new()).await?;
-            assert_eq!(answer.json(), &json!([true, true]), "[it changes, and to what it stays]");
+            let answer = page.driver().execute_async(script, Vec::new()).await?;
+            assert_eq!(answer.json(), &json!([true, true]), "[colors changed, and were final]");
             Ok(())
         })
         .await
 }
 
-/// At double zoom the page has half the size.
+/// Zooming a 1440 by 900 window to 200% leaves 720 by 450 CSS pixels.
 #[tokio::test]
-async fn at_200_percent_everything_is_reachable() -> Outcome {
+async fn the_main_controls_are_reachable_at_200_percent_zoom() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
             page.resize(720, 450).await?;
             page.open_paused_cluster("").await?;
-            let wide = "return document.documentElement.scrollWidth <= innerWidth";
-            assert_eq!(page.run_js(wide).await?, true, "nothing sticks out");
+
+            let fits_width = "return document.documentElement.scrollWidth <= innerWidth";
+            assert_eq!(page.run_js(fits_width).await?, true, "nothing sticks out");
+
+            // Click each control, and close whatever it opens.
             for name in ["Play", "Step", "Share…", "Help", "Faults", "Show details"] {
                 if matches!(name, "Share…" | "Help") {
                     page.click("button", "Menu").await?;
@@ -58,21 +62,23 @@ async fn at_200_percent_everything_is_reachable() -> Outcome {
         .await
 }
 
-/// Roles, durability, faults and cuts are distinguishable with the few colours of a system's own
-/// palette.
 #[tokio::test]
-async fn with_forced_colours_nothing_depends_on_colour() -> Outcome {
+async fn roles_and_faults_stay_distinguishable_with_forced_colors() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
             page.open_paused_cluster("").await?;
             let features = json!({ "features": [{ "name": "forced-colors", "value": "active" }] });
             page.driver().cdp().send_raw("Emulation.setEmulatedMedia", features).await?;
+
+            // Produce a leader, a committed entry, a cut link, and a node that's down.
             page.click("button", "Next election").await?;
             page.select_option("What to jump to", "commit").await?;
             page.click("button", "Next commit").await?;
             page.run_console_command("cut n1 -> n2").await?;
             page.run_console_command("kill n3").await?;
-            let ask = "const borders = query => [...document.querySelectorAll(query)].map(it => {
+
+            let script =
+                "const borders = query => [...document.querySelectorAll(query)].map(it => {
                     const style = getComputedStyle(it);
                     return `${style.borderTopStyle} ${style.borderTopWidth} \
                         ${style.backgroundColor}`;
@@ -86,31 +92,40 @@ async fn with_forced_colours_nothing_depends_on_colour() -> Outcome {
                         .map(it => getComputedStyle(it).stroke),
                 };
                 return all;";
-            let all = page.run_js(ask).await?;
-            let first = |kind: &str| all[kind][0].as_str().unwrap_or_default().to_owned();
+            let styles = page.run_js(script).await?;
+            let style_of = |kind: &str| styles[kind][0].as_str().unwrap_or_default().to_owned();
             for kind in ["leader", "follower", "down", "committed", "cut"] {
-                assert_ne!(first(kind), "", "there is a {kind}: {all}");
+                assert_ne!(style_of(kind), "", "there is a {kind}: {styles}");
             }
-            assert_ne!(first("leader"), first("follower"), "{all}");
-            assert_ne!(first("down"), first("follower"), "{all}");
-            let ground = page.run_js("return getComputedStyle(document.body).backgroundColor");
-            let ground = ground.await?;
-            assert!(!first("committed").contains(ground.as_str().unwrap_or_default()), "{all}");
-            assert_ne!(Value::from(first("cut")), ground, "{all}");
+
+            // The cards differ in their border or fill.
+            assert_ne!(style_of("leader"), style_of("follower"), "{styles}");
+            assert_ne!(style_of("down"), style_of("follower"), "{styles}");
+
+            // Committed entries and cut links stand out from the background.
+            let background = page.run_js("return getComputedStyle(document.body).backgroundColor");
+            let background = background.await?;
+            assert!(
+                !style_of("committed").contains(background.as_str().unwrap_or_default()),
+                "{styles}"
+            );
+            assert_ne!(Value::from(style_of("cut")), background, "{styles}");
             Ok(())
         })
         .await
 }
 
-/// Touch targets are larger than those for a mouse, and no target is smaller than required for a
-/// mouse.
 #[tokio::test]
-async fn every_target_is_large_enough() -> Outcome {
+async fn controls_are_at_least_24_pixels_on_a_laptop_and_44_on_a_phone() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
-            for (width, height, least) in [(1440, 900, 24.0), (1280, 720, 24.0), (390, 844, 44.0)] {
+            for (width, height, min_size) in
+                [(1440, 900, 24.0), (1280, 720, 24.0), (390, 844, 44.0)]
+            {
                 page.resize(width, height).await?;
                 page.open_paused_cluster("").await?;
+
+                // Check the page with nothing opened, and on a phone also with each sheet.
                 for panel in ["", "Faults", "Show details"] {
                     if width > 899 && !panel.is_empty() {
                         continue;
@@ -120,7 +135,7 @@ async fn every_target_is_large_enough() -> Outcome {
                     } else if !panel.is_empty() {
                         page.click("button", panel).await?;
                     }
-                    let small = too_small(page, least).await?;
+                    let small = controls_smaller_than(page, min_size).await?;
                     assert_eq!(small, Vec::<String>::new(), "{width}x{height} {panel}");
                 }
             }
@@ -129,16 +144,16 @@ async fn every_target_is_large_enough() -> Outcome {
         .await
 }
 
-/// The controls smaller than this; a field's label counts as part of it.
-async fn too_small(page: &Page, least: f64) -> WebDriverResult<Vec<String>> {
-    let ask = "const least = arguments[0] - 0.5;
+/// Lists the visible controls whose width or height is below `min_size` pixels.
+async fn controls_smaller_than(page: &Page, min_size: f64) -> WebDriverResult<Vec<String>> {
+    let script = "const min_size = arguments[0] - 0.5;
         return [...document.querySelectorAll('button, select, summary, a, input')].filter(it => {
             const box = it.getBoundingClientRect(), style = getComputedStyle(it);
             return box.width > 1 && box.height > 1 && style.visibility === 'visible'
-                && !it.closest('dialog:not([open])') && (box.width < least || box.height < least);
+                && !it.closest('dialog:not([open])') && (box.width < min_size || box.height < min_size);
         }).map(it => {
             const box = it.getBoundingClientRect();
             return `${it.ariaLabel || it.innerText || it.id}: ${box.width} x ${box.height}`;
         })";
-    page.driver().execute(ask, vec![json!(least)]).await?.convert()
+    page.driver().execute(script, vec![json!(min_size)]).await?.convert()
 }

@@ -37,7 +37,7 @@ impl Axe {
     }
 
     /// Injects axe into the page, unless it is there already.
-    pub(super) async fn enter(&self, page: &Page) -> WebDriverResult<()> {
+    pub(super) async fn inject(&self, page: &Page) -> WebDriverResult<()> {
         if page.run_js("return typeof window.axe").await? == "undefined" {
             page.driver().execute(self.0.as_str(), Vec::new()).await?;
         }
@@ -46,16 +46,16 @@ impl Axe {
 
     /// Asserts that axe finds nothing on the page as it is: light, and in the full sweep also dark.
     pub(crate) async fn judge_both(&self, page: &Page, state: &str) -> Outcome {
-        self.enter(page).await?;
+        self.inject(page).await?;
         let schemes = [(ColorScheme::Light, "faults"), (ColorScheme::Dark, "contrast")];
         for (scheme, function) in sweep::sample(2, schemes) {
             set_color_scheme(page, scheme).await?;
-            let ask = format!(
+            let script = format!(
                 "const [done] = arguments; {FAULTS}
                 {function}(document).then(done, problem => done([String(problem)]));"
             );
             let found: Vec<String> =
-                page.driver().execute_async(ask, Vec::new()).await?.convert()?;
+                page.driver().execute_async(script, Vec::new()).await?.convert()?;
             assert!(found.is_empty(), "axe on {state}, {scheme:?}:\n{}", found.join("\n"));
         }
         reset_color_scheme(page).await?;

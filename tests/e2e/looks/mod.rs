@@ -2,12 +2,14 @@
 
 mod access;
 pub(crate) mod axe;
+mod badges;
 mod pictures;
 mod projector;
 mod screens;
 mod sizes;
 mod states;
 mod still;
+mod touch;
 
 /// JavaScript that lists all layout problems.
 pub(crate) const MEASURE: &str = include_str!("measure.js");

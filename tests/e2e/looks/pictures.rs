@@ -62,21 +62,21 @@ pub(super) fn are_accepted() -> bool {
 
 /// Compares the states of the open run with their pictures. Returns a report of the differences.
 pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
-    let kept = BASELINES.into_iter().filter(|(name, ..)| state_named(name).run == run);
+    let baselines = BASELINES.into_iter().filter(|(name, ..)| state_named(name).run == run);
     let mut changed = Vec::new();
-    for (place, (name, shown, scheme, sizes)) in kept.enumerate() {
+    for (index, (name, mode, scheme, sizes)) in baselines.enumerate() {
         page.resize(LAPTOP.0, LAPTOP.1).await?;
-        if place > 0 {
+        if index > 0 {
             // Switch back to the events tab; the previous state's tab would stay open.
             page.press_keys("e").await?;
         }
-        state_named(name).show(page, shown).await?;
+        state_named(name).show(page, mode).await?;
         page.emulate_media(scheme, true).await?;
-        if place == 0 {
+        if index == 0 {
             load_fonts(page).await?;
             page.run_js(HIDE_CAPTION).await?;
         }
-        read_styles(page).await?;
+        refresh_canvas_styles(page).await?;
         page.run_js("document.activeElement.blur()").await?;
         for size in sizes {
             resize_and_wait_for_layout(page, *size).await?;
@@ -87,7 +87,7 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
     }
     page.run_js("document.adoptedStyleSheets = []").await?;
     page.emulate_media(ColorScheme::Light, true).await?;
-    read_styles(page).await?;
+    refresh_canvas_styles(page).await?;
     if changed.is_empty() {
         return Ok(String::new());
     }
@@ -99,20 +99,22 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
     Ok(format!("the page looks different:\n{changed}\n{HOW_TO_ACCEPT}\n"))
 }
 
+/// With `--accept`, this deletes the obsolete screenshots instead of failing.
 #[test]
-fn known_states_look_like_all_pictures_that_are_kept() {
-    let all = BASELINES.iter().flat_map(|(name, _, scheme, sizes)| {
+fn known_states_account_for_every_stored_screenshot() {
+    let expected = BASELINES.iter().flat_map(|(name, _, scheme, sizes)| {
         sizes.iter().map(|size| state_named(name).screenshot_name(*size, *scheme))
     });
-    let all: BTreeSet<String> = all.collect();
-    let kept = kept_names();
-    let unknown: Vec<&String> = kept.difference(&all).collect();
+    let expected: BTreeSet<String> = expected.collect();
+    let stored = baseline_names();
+    let obsolete: Vec<&String> = stored.difference(&expected).collect();
+
     if are_accepted() {
-        for name in unknown {
-            fs::remove_file(kept_folder().join(name)).expect("it can be removed");
+        for name in obsolete {
+            fs::remove_file(baseline_folder().join(name)).expect("it can be removed");
         }
     } else {
-        assert!(unknown.is_empty(), "no known state has these pictures any more: {unknown:?}");
+        assert!(obsolete.is_empty(), "no known state has these pictures any more: {obsolete:?}");
     }
 }
 
@@ -122,10 +124,10 @@ const HOW_TO_ACCEPT: &str =
 /// Compares the page with the stored picture of this name. Returns a report of a difference, or
 /// stores the new picture if it is accepted.
 async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure> {
-    let kept = kept(name)?;
+    let baseline = read_baseline(name)?;
     let differs = |screenshot: &[u8]| {
         let new = decode_and_downscale(screenshot).expect("a screenshot is a PNG file");
-        kept.as_ref().is_none_or(|kept| visible_difference(kept, &new).is_some())
+        baseline.as_ref().is_none_or(|baseline| visible_difference(baseline, &new).is_some())
     };
     page.render_full_viewport().await?;
     let mut previous = Vec::new();
@@ -145,10 +147,10 @@ async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure>
         return Ok(None);
     };
     let new = decode_and_downscale(&screenshot)?;
-    let found = kept.and_then(|kept| visible_difference(&kept, &new));
+    let found = baseline.and_then(|baseline| visible_difference(&baseline, &new));
     if are_accepted() {
-        fs::create_dir_all(kept_folder())?;
-        fs::write(kept_folder().join(name), encode_compact_png(&new)?)?;
+        fs::create_dir_all(baseline_folder())?;
+        fs::write(baseline_folder().join(name), encode_compact_png(&new)?)?;
     }
     report(name, &screenshot, found).map(Some)
 }
@@ -170,7 +172,7 @@ fn report(name: &str, screenshot: &[u8], found: Option<Difference>) -> Result<St
     };
     let marked = folder.join(name.replace(".png", "-difference.png"));
     picture.save(&marked)?;
-    let (was, new, marked) = (kept_folder().join(name), new.display(), marked.display());
+    let (was, new, marked) = (baseline_folder().join(name), new.display(), marked.display());
     Ok(format!(
         "{name}: {pixels} pixels ({percent:.2} %) differ, from {left},{top} to \
          {right},{bottom}\n    it was  {}\n    it is   {new}\n    in red  {marked}",
@@ -179,20 +181,20 @@ fn report(name: &str, screenshot: &[u8], found: Option<Difference>) -> Result<St
 }
 
 /// The stored picture of this name.
-fn kept(name: &str) -> Result<Option<RgbaImage>, Failure> {
-    match fs::read(kept_folder().join(name)) {
+fn read_baseline(name: &str) -> Result<Option<RgbaImage>, Failure> {
+    match fs::read(baseline_folder().join(name)) {
         Ok(bytes) => Ok(Some(decode_png(&bytes)?)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error.into()),
     }
 }
 
-fn kept_names() -> BTreeSet<String> {
+fn baseline_names() -> BTreeSet<String> {
     let name = |file: &PathBuf| file.file_name().expect("a name").to_string_lossy().into_owned();
-    list_entries(kept_folder()).iter().map(name).collect()
+    list_entries(baseline_folder()).iter().map(name).collect()
 }
 
-fn kept_folder() -> PathBuf {
+fn baseline_folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/pictures")
 }
 
@@ -239,7 +241,7 @@ async fn load_fonts(page: &Page) -> WebDriverResult<()> {
 }
 
 /// The canvases read the styles again when the theme changes: cycles through the themes once.
-async fn read_styles(page: &Page) -> WebDriverResult<()> {
+async fn refresh_canvas_styles(page: &Page) -> WebDriverResult<()> {
     let next =
         "const next = () => document.dispatchEvent(new KeyboardEvent('keydown', { key: 't' }));
         [1, 2, 3].forEach(next);";

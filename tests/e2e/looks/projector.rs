@@ -14,32 +14,33 @@ const SIZES: [WindowSize; 3] = [(1280, 720), (1024, 768), (1920, 1080)];
 
 #[tokio::test]
 async fn the_first_screen_has_no_small_text() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         for size in SIZES {
+            // The findings accumulate, so one assertion at the end covers every step.
             page.resize(size.0, size.1).await?;
             page.open_app(&format!("?seed=42&speed=200&projector&paused&width={}", size.0)).await?;
             page.find("button", "Play").await?;
             resize_and_wait_for_layout(page, size).await?;
-            small_text(page).await?;
+            collect_small_text(page).await?;
 
             page.click("button", "Play").await?;
             let leader = page.wait_for_leader_except(&[]).await?;
-            small_text(page).await?;
+            collect_small_text(page).await?;
 
             page.click("button", "Set").await?;
             page.wait_for_response("set city Oslo", "success").await?;
-            small_text(page).await?;
+            collect_small_text(page).await?;
 
             page.click_node_button(leader, "Kill").await?;
             page.wait_for_leader_except(&[leader]).await?;
             page.click("button", "Pause").await?;
             page.click("button", "Split network").await?;
             wait_for_frames(page, 5).await?;
-            assert_eq!(small_text(page).await?, Vec::<String>::new(), "{size:?}");
+            assert_eq!(collect_small_text(page).await?, Vec::<String>::new(), "{size:?}");
         }
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
 #[tokio::test]
@@ -52,7 +53,7 @@ async fn no_step_of_a_lesson_has_small_text() -> Outcome {
         }}"
     );
 
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.resize(1280, 720).await?;
 
         let mut problems = Vec::new();
@@ -68,10 +69,10 @@ async fn no_step_of_a_lesson_has_small_text() -> Outcome {
         assert!(problems.is_empty(), "{problems:#?}");
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
-/// Looks at the page, and returns the small text that has appeared since the first look.
-async fn small_text(page: &Page) -> WebDriverResult<Vec<String>> {
+/// Scans the page, and returns all the small text that this and earlier calls have found.
+async fn collect_small_text(page: &Page) -> WebDriverResult<Vec<String>> {
     Ok(serde_json::from_value(page.run_js(&format!("return (\n{SMALL_TEXT})()")).await?)?)
 }

@@ -1,6 +1,6 @@
 //! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut
 //! off, the stage keeps its room, font sizes and radii come from the tokens, axe finds nothing, and
-//! the screenshots match. The small sweep takes only some of the pairs (`Screen::takes`).
+//! the screenshots match. The small sweep takes only some of the pairs (`Screen::includes_run`).
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -24,112 +24,138 @@ const PART: &str = "const part = shown => shown.matches('.card, .chip-broken') ?
     : shown.closest('dialog, [popover], .menu, .fault-card, .controls, .request, .request-bar, \
         .tabs, .guide, .workbench, main') ?? document;";
 
-#[tokio::test]
-async fn known_states_look_right_on_all_screens() -> Outcome {
-    look_at(&[Run::History], &[&WIDE, &SMALL], true).await
+/// Whether a run is also checked as an embedded page.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Embeds {
+    Check,
+    Skip,
 }
 
 #[tokio::test]
-async fn known_states_look_right_where_something_is_wrong() -> Outcome {
-    look_at(&[Run::Parted, Run::Broken, Run::All], &[&WIDE, &SMALL], true).await?;
-    look_at(&[Run::Unordered, Run::Famous], &[&WITH_ALL], false).await
+async fn known_states_look_right_on_all_screens() -> Outcome {
+    assert_states_look_right(&[Run::History], &[&WIDE, &SMALL], Embeds::Check).await
+}
+
+#[tokio::test]
+async fn known_states_look_right_with_faults_and_violations() -> Outcome {
+    assert_states_look_right(
+        &[Run::Parted, Run::Broken, Run::All],
+        &[&WIDE, &SMALL],
+        Embeds::Check,
+    )
+    .await?;
+    assert_states_look_right(&[Run::Unordered, Run::Famous], &[&WITH_ALL], Embeds::Skip).await
 }
 
 #[tokio::test]
 async fn known_states_look_right_in_the_past_and_on_branches() -> Outcome {
-    look_at(&[Run::Branches], &[&WIDE, &SMALL], true).await?;
-    look_at(&[Run::Past], &[&WITH_ALL], false).await
+    assert_states_look_right(&[Run::Branches], &[&WIDE, &SMALL], Embeds::Check).await?;
+    assert_states_look_right(&[Run::Past], &[&WITH_ALL], Embeds::Skip).await
 }
 
 #[tokio::test]
 async fn known_states_look_right_in_the_course() -> Outcome {
     use Run::{After, Answered, Challenge, Disturbed, Lesson, Question, Solved, Tour};
     let runs = [Lesson, Question, Answered, After, Challenge, Disturbed, Tour];
-    look_at(&runs, &[&WIDE, &SMALL], false).await?;
-    look_at(&[Solved], &[&WITH_ALL], false).await
+    assert_states_look_right(&runs, &[&WIDE, &SMALL], Embeds::Skip).await?;
+    assert_states_look_right(&[Solved], &[&WITH_ALL], Embeds::Skip).await
 }
 
 #[tokio::test]
-async fn known_states_look_right_in_a_stage_of_build_it() -> Outcome {
-    look_at(&[Run::Hinted, Run::Failed, Run::Passed], &[&WIDE, &SMALL], false).await
+async fn known_states_look_right_in_an_exercise() -> Outcome {
+    assert_states_look_right(
+        &[Run::Hinted, Run::Failed, Run::Passed],
+        &[&WIDE, &SMALL],
+        Embeds::Skip,
+    )
+    .await
 }
 
 #[tokio::test]
 async fn known_states_look_right_with_other_protocols() -> Outcome {
-    look_at(&[Run::Paxos, Run::LastLesson], &[&WIDE, &SMALL], false).await
+    assert_states_look_right(&[Run::Paxos, Run::LastLesson], &[&WIDE, &SMALL], Embeds::Skip).await
 }
 
 #[tokio::test]
 async fn known_states_look_right_in_practice() -> Outcome {
-    look_at(&[Run::PracticeMessage, Run::PracticeLogs], &[&WIDE, &SMALL], false).await
+    assert_states_look_right(
+        &[Run::PracticeMessage, Run::PracticeLogs],
+        &[&WIDE, &SMALL],
+        Embeds::Skip,
+    )
+    .await
 }
 
 #[tokio::test]
-async fn known_states_look_right_at_the_desk() -> Outcome {
-    look_at(&[Run::Desk], &[&WIDE, &SMALL], false).await
+async fn known_states_look_right_in_the_gradebook() -> Outcome {
+    assert_states_look_right(&[Run::Desk], &[&WIDE, &SMALL], Embeds::Skip).await
 }
 
 #[tokio::test]
 async fn known_states_look_right_in_clusters_of_any_size() -> Outcome {
     use Run::{Begin, Election, FiftyOne, Leader, Snapshot, TwentyFive};
     let runs = [Begin, Leader, Election, Snapshot, TwentyFive, FiftyOne];
-    look_at(&runs, &[&[LARGE_WITH_ALL]], false).await
+    assert_states_look_right(&runs, &[&[LARGE_WITH_ALL]], Embeds::Skip).await
 }
 
-/// Opens the page on these runs, and judges all that can be open on these screens, and in frames if
-/// wanted.
-async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcome {
+/// Opens each run, and checks the layout, accessibility, and screenshots of its states on
+/// `screens`.
+async fn assert_states_look_right(runs: &[Run], screens: &[&[Screen]], embeds: Embeds) -> Outcome {
     /// Generous, for a slow machine.
     const TIMEOUT: Duration = Duration::from_secs(240);
     let axe = Axe::new();
     Window::LAPTOP
         .with_site(async |page| {
             page.driver().set_script_timeout(TIMEOUT).await?;
-            let mut wrong = String::new();
+            let mut problems = String::new();
             for &run in runs {
                 run.open(page).await?;
-                if screens.iter().any(|screens| is_with_all(screens)) {
-                    wrong += &pictures::compare(page, run).await?;
+                if screens.iter().any(|screens| includes_screenshot_screen(screens)) {
+                    problems += &pictures::compare(page, run).await?;
                 }
                 if pictures::are_accepted() {
                     continue;
                 }
-                axe.enter(page).await?;
-                let looking = look_on_each(page, run, screens);
-                wrong += &page.without_accessibility_tree(looking).await?;
-                if in_frames && FRAMES.iter().any(|screen| screen.takes(run)) {
-                    wrong += &look_into_frames(page, run).await?;
+                axe.inject(page).await?;
+                let check = problems_on_screens(page, run, screens);
+                problems += &page.without_accessibility_tree(check).await?;
+                if embeds == Embeds::Check && FRAMES.iter().any(|screen| screen.includes_run(run)) {
+                    problems += &problems_when_embedded(page, run).await?;
                 }
             }
-            assert!(wrong.is_empty(), "{wrong}");
+            assert!(problems.is_empty(), "{problems}");
             Ok(())
         })
         .await
 }
 
-/// Whether this visit is the one that compares the pictures.
-fn is_with_all(screens: &[Screen]) -> bool {
+/// Whether `screens` has the one on which screenshots are compared.
+fn includes_screenshot_screen(screens: &[Screen]) -> bool {
     screens.iter().any(|screen| screen.name == LARGE_WITH_ALL.name)
 }
 
-async fn look_on_each(page: &Page, run: Run, screens: &[&[Screen]]) -> WebDriverResult<String> {
-    let mut wrong = String::new();
-    for screen in screens.iter().copied().flatten().filter(|screen| screen.takes(run)) {
-        wrong += &look(page, run, screen).await?;
+async fn problems_on_screens(
+    page: &Page,
+    run: Run,
+    screens: &[&[Screen]],
+) -> WebDriverResult<String> {
+    let mut problems = String::new();
+    for screen in screens.iter().copied().flatten().filter(|screen| screen.includes_run(run)) {
+        problems += &problems_on_screen(page, run, screen).await?;
     }
-    Ok(wrong)
+    Ok(problems)
 }
 
 /// The problems on this screen, a line for each state.
-async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String> {
+async fn problems_on_screen(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String> {
     page.resize(screen.size.0, screen.size.1).await?;
     let states = screen.states(run);
     let (with_axe, layout_only): (Vec<_>, Vec<_>) =
         states.iter().partition(|state| needs_axe(screen, state));
     let measure = measure_function(screen);
-    let mut wrong = problems_in(page, screen, &layout_only, &measure).await?;
+    let mut problems = problems_in_states(page, screen, &layout_only, &measure).await?;
     if with_axe.is_empty() {
-        return Ok(wrong);
+        return Ok(problems);
     }
     let all = format!(
         "(() => {{
@@ -138,25 +164,25 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
             return async shown => [...measure(), ...await faults(part(shown))];
         }})()"
     );
-    wrong += &problems_in(page, screen, &with_axe, &all).await?;
+    problems += &problems_in_states(page, screen, &with_axe, &all).await?;
     let in_the_dark: Vec<_> = with_axe.into_iter().filter(|state| needs_dark(state)).collect();
     if in_the_dark.is_empty() {
-        return Ok(wrong);
+        return Ok(problems);
     }
     set_color_scheme(page, ColorScheme::Dark).await?;
     let dark = format!("(() => {{ {FAULTS} {PART} return shown => contrast(part(shown)); }})()");
-    wrong += &problems_in(page, screen, &in_the_dark, &dark)
+    problems += &problems_in_states(page, screen, &in_the_dark, &dark)
         .await?
         .replace(" with ", " in the dark with ");
     reset_color_scheme(page).await?;
-    Ok(wrong)
+    Ok(problems)
 }
 
 /// JavaScript that lists the problems with the layout and, except on a projector, with the font
 /// sizes and radii.
 fn measure_function(screen: &Screen) -> String {
-    let layout = format!("({MEASURE})({})", screen.least());
-    if screen.shown == DisplayMode::Projector {
+    let layout = format!("({MEASURE})({})", screen.min_stage_share());
+    if screen.mode == DisplayMode::Projector {
         return format!("() => {layout}");
     }
     format!("() => [...{layout}, ...({STRAY_SIZES})()]")
@@ -202,7 +228,7 @@ fn needs_dark(state: &State) -> bool {
     sweep::is_full() || COLORFUL.contains(&state.name)
 }
 
-async fn problems_in(
+async fn problems_in_states(
     page: &Page,
     screen: &Screen,
     states: &[&State],
@@ -210,28 +236,28 @@ async fn problems_in(
 ) -> WebDriverResult<String> {
     /// Few enough that a slow machine finishes before the driver's script timeout.
     const AT_ONCE: usize = 10;
-    let mut wrong = String::new();
+    let mut problems = String::new();
     for states in states.chunks(AT_ONCE) {
-        for (name, faults) in find_problems_in_states(page, screen.shown, states, function).await? {
+        for (name, faults) in find_problems_in_states(page, screen.mode, states, function).await? {
             let (width, height) = screen.size;
             // Writing to a `String` never fails.
-            let _ = writeln!(wrong, "\n{} ({width}x{height}) with {name}:", screen.name);
-            faults.iter().for_each(|fault| wrong += &format!("    {fault}\n"));
+            let _ = writeln!(problems, "\n{} ({width}x{height}) with {name}:", screen.name);
+            faults.iter().for_each(|fault| problems += &format!("    {fault}\n"));
         }
     }
-    Ok(wrong)
+    Ok(problems)
 }
 
-/// The same run in frames of another page, by a link to it.
-async fn look_into_frames(page: &Page, run: Run) -> WebDriverResult<String> {
+/// Reopens the run from its shared link as an embedded page, and reports the problems there.
+async fn problems_when_embedded(page: &Page, run: Run) -> WebDriverResult<String> {
     page.resize(1440, 900).await?;
     let (link, ..) = stories::read_share_dialog(page).await?;
-    let mut wrong = String::new();
+    let mut problems = String::new();
     for screen in &FRAMES {
-        let DisplayMode::Embedded(parts) = screen.shown else { continue };
+        let DisplayMode::Embedded(parts) = screen.mode else { continue };
         run.open_embedded(page, parts, &link).await?;
-        Axe::new().enter(page).await?;
-        wrong += &look(page, run, screen).await?;
+        Axe::new().inject(page).await?;
+        problems += &problems_on_screen(page, run, screen).await?;
     }
-    Ok(wrong)
+    Ok(problems)
 }

@@ -1,4 +1,4 @@
-//! Text moves no card, and no sentence is cut: in each step of a lesson, and on the suggested path.
+//! Changing text never moves a card or gets truncated, in the course or on the suggested path.
 
 use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
@@ -9,55 +9,59 @@ use thirtyfour::error::WebDriverResult;
 const SCREENS: [((u32, u32), &str); 4] =
     [((1366, 650), ""), ((390, 664), ""), ((1280, 720), "&projector"), ((1440, 900), "")];
 
-/// Clicks through whatever the address begins. Returns a line for each problem.
-async fn problems(
+/// Opens `query`, waits for `region`, and clicks through to the end. Returns a line for each card
+/// that moved and each text that was truncated.
+async fn find_layout_shifts(
     page: &Page,
     (size, screen): ((u32, u32), &str),
     query: &str,
-    text: &str,
+    region: &str,
 ) -> WebDriverResult<String> {
     page.open_app(&format!("?{query}&mode=watch{screen}")).await?;
-    page.find("region", text).await?;
+    page.find("region", region).await?;
     resize_and_wait_for_layout(page, size).await?;
-    let look = format!(
+    let advance_until_end = format!(
         "() => {{ const {{ isOver, wrong }} = ({})(); if (isOver) return wrong; }}",
         include_str!("still.js")
     );
-    let wrong = page.fast_forward(page.wait_for_js("the end", &look, &[])).await?;
-    let wrong: Vec<String> = serde_json::from_value(wrong)?;
-    Ok(wrong.iter().map(|problem| format!("{query}{screen} at {size:?}: {problem}\n")).collect())
+    let problems = page.fast_forward(page.wait_for_js("the end", &advance_until_end, &[])).await?;
+    let problems: Vec<String> = serde_json::from_value(problems)?;
+    Ok(problems.iter().map(|problem| format!("{query}{screen} at {size:?}: {problem}\n")).collect())
 }
 
 #[tokio::test]
-async fn the_course_holds_still() -> Outcome {
+async fn no_step_of_the_course_moves_a_card_or_truncates_text() -> Outcome {
     let entries = LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES);
     let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
     Window::LAPTOP
         .with_site(async |page| {
-            let mut wrong = String::new();
+            let mut problems = String::new();
             for (entry, screen) in sweep::sample(33, pairs) {
-                let (kind, text) = if entry.is_challenge() {
+                let (kind, region) = if entry.is_challenge() {
                     ("challenge", "Challenge")
                 } else {
                     ("lesson", "Guide")
                 };
-                // A tab resumes its lesson under the same address.
+
+                // The width makes each URL unique, because a tab resumes its lesson at the same
+                // URL.
                 let query = format!("{kind}={}&width={}", entry.id, screen.0.0);
-                wrong += &problems(page, screen, &query, text).await?;
+                problems += &find_layout_shifts(page, screen, &query, region).await?;
             }
-            assert!(wrong.is_empty(), "{wrong}");
+            assert!(problems.is_empty(), "{problems}");
             Ok(())
         })
         .await
 }
 
-/// A projector suggests nothing.
+/// Covers a phone and a short laptop. Projector mode has no suggestions.
 #[tokio::test]
-async fn the_suggested_path_holds_still() -> Outcome {
+async fn following_the_suggestions_moves_no_card_and_truncates_no_text() -> Outcome {
     for screen in sweep::sample(2, [SCREENS[1], SCREENS[0]]) {
         let path = async |page: &Page| {
-            let wrong = problems(page, screen, "seed=3044&speed=1000", "What has just happened");
-            assert_eq!(wrong.await?, "");
+            let problems =
+                find_layout_shifts(page, screen, "seed=3044&speed=1000", "What has just happened");
+            assert_eq!(problems.await?, "");
             Ok(())
         };
         Window::LAPTOP.with_site(path).await?;
@@ -66,9 +70,10 @@ async fn the_suggested_path_holds_still() -> Outcome {
 }
 
 #[tokio::test]
-async fn at_a_zoom_of_150_percent_the_cluster_and_set_fit_together() -> Outcome {
+async fn the_cluster_caption_and_set_button_fit_at_150_percent_zoom() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&mode=watch&paused", async |page| {
+            // Common laptop windows, divided by 1.5.
             for size in [(911, 433), (853, 480), (960, 520)] {
                 resize_and_wait_for_layout(page, size).await?;
                 for (role, name) in [

@@ -13,6 +13,7 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.find("button", "A vote that is forgotten").await?;
             page.wait_for_text("Missing rule: Every election starts a new term").await?;
 
+            // Open an incident from the dialog's second tab.
             page.press_keys(Key::Right + "").await?;
             page.wait_for_focus("tab", "Incidents").await?;
             page.tab_to("button", "A switch that fails halfway").await?;
@@ -22,6 +23,7 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.click("button", "Next").await?;
             page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
+            // Open another one from the command palette.
             page.submit_palette_command("incident deleted pod").await?;
             page.wait_for_text("In Kubernetes, each machine looks up").await?;
             Ok(())

@@ -1,4 +1,4 @@
-//! The frame around the stage: the header, the sentence, the bar and the playback.
+//! The frame around the cluster view: the header, caption, request bar, and playback controls.
 
 use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
@@ -18,9 +18,9 @@ const SIZES: [(u32, u32); 9] = [
     (390, 664),
 ];
 
-/// The name and the box of each part of the frame and of each of its buttons, and whether the
-/// screen has room for all. The buttons for jumping along the timeline come with *Details*.
-async fn frame(page: &Page) -> WebDriverResult<Value> {
+/// Lists the name and bounds of each part of the frame, and marks those that are off the screen.
+/// The buttons for jumping along the timeline are left out, because they appear with *Details*.
+async fn frame_layout(page: &Page) -> WebDriverResult<Value> {
     page.run_js(
         "return [...document.querySelectorAll(`.top, .top-buttons > *, .caption, .caption > *,
             .guide, .guide button, .request-bar, .request-bar > .field, .request-bar > .button,
@@ -41,16 +41,18 @@ async fn click_in_header(page: &Page, width: u32, name: &str) -> WebDriverResult
 }
 
 #[tokio::test]
-async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
-    let story = async |page: &Page| {
+async fn toggling_the_drawers_does_not_move_the_frame() -> Outcome {
+    let scenario = async |page: &Page| {
         for query in ["?seed=42&paused&mode=watch", "?lesson=one-copy&mode=watch&speed=2000"] {
             page.open_app(query).await?;
             page.find("button", if query.contains("lesson") { "Next" } else { "Play" }).await?;
             for size in sweep::sample(2, SIZES) {
                 resize_and_wait_for_layout(page, size).await?;
-                let closed = frame(page).await?;
+                let closed = frame_layout(page).await?;
                 assert!(!closed.to_string().contains("off the screen"), "{size:?}: {closed}");
-                // A narrow screen has one drawer at a time.
+
+                // Only the last click leaves both drawers closed. A narrow screen needs one click
+                // fewer, because it shows one drawer at a time.
                 let wide = ["Faults", "Details", "Faults", "Details"];
                 let clicks =
                     if size.0 < 900 { &["Faults", "Details", "Details"][..] } else { &wide };
@@ -61,24 +63,30 @@ async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
                         .some(it => it.checkVisibility()) === has";
                     page.wait_for_js("the drawers", has_panel, &[json!(number < clicks.len())])
                         .await?;
-                    assert_eq!(frame(page).await?, closed, "{query}, {size:?}, click {number}");
+                    assert_eq!(
+                        frame_layout(page).await?,
+                        closed,
+                        "{query}, {size:?}, click {number}"
+                    );
                 }
             }
         }
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
 #[tokio::test]
-async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
-    let story = async |page: &Page| {
+async fn start_over_can_be_undone_on_every_screen() -> Outcome {
+    let scenario = async |page: &Page| {
         for (width, height, projector) in
             [(1440, 900, ""), (1280, 720, "&projector"), (768, 1024, ""), (390, 664, "")]
         {
             page.resize(width, height).await?;
             page.open_app(&format!("?seed=42&mode=watch&paused&width={width}{projector}")).await?;
             page.click_node_button(2, "Kill").await?;
+
+            // Starting over replaces the cluster, so n2 is running.
             click_in_header(page, width, "Start over").await?;
             page.find("button", "Kill n2").await?;
             page.wait_for_text_in(
@@ -87,8 +95,12 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
                 "Click Undo to get the old one back",
             )
             .await?;
+
+            // *Undo* brings back the cluster in which it's down.
             page.click("button", "Undo").await?;
             page.find("button", "Restart n2").await?;
+
+            // On a narrow screen, the speed is set with a dropdown.
             if width < 900 {
                 page.select_option("Speed", "1×").await?;
                 page.click("button", "Play").await?;
@@ -97,25 +109,29 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
         }
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
 #[tokio::test]
-async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outcome {
-    let story = async |page: &Page| {
+async fn leaving_code_mode_returns_to_raft_unless_the_program_was_edited() -> Outcome {
+    let scenario = async |page: &Page| {
+        // Whether or not the unedited program runs, leaving restores Raft and keeps the typed
+        // value.
         page.fill("Value", "typed").await?;
-        for runs_it in [false, true] {
+        for should_run in [false, true] {
             page.click_menu_item("Code").await?;
             let run = page.find("button", "Run the program on a new cluster").await?;
-            if runs_it {
+            if should_run {
                 page.click_element(&run).await?;
                 page.find("button", "Back to Raft").await?;
             }
             page.click("button", "Code").await?;
             page.find("button", "Add node").await?;
         }
+
         assert_eq!(page.find("textbox", "Value").await?.value().await?.as_deref(), Some("typed"));
 
+        // An edited program stays, even after a reload, until you click *Back to Raft*.
         page.click_menu_item("Code").await?;
         page.find("button", "Run the program on a new cluster").await?;
         page.paste_program("({ start() {} })").await?;
@@ -128,19 +144,19 @@ async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outco
         page.find("group", "n6").await?;
         Ok(())
     };
-    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000", story).await
+    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000", scenario).await
 }
 
 #[tokio::test]
 async fn the_header_does_not_claim_more_than_the_checks_do() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.click("tab", "Checks").await?;
         page.wait_for_text("No properties have been checked yet").await?;
 
         page.wait_for_text_in("list", "The cluster now", "No violations seen").await?;
         Ok(())
     };
-    Window::LAPTOP.open("?seed=42&paused", story).await
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
 }
 
 #[tokio::test]
@@ -154,7 +170,7 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
         | Settings Help";
     let phone_in_lesson = "Search Faults Details | Share… Saved runs… New cluster… | Settings Help";
 
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         for (width, query, expected) in
             [(1440, "?seed=42&paused", laptop), (390, "?lesson=one-copy", phone_in_lesson)]
         {
@@ -167,12 +183,12 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
         }
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
 #[tokio::test]
 async fn the_leaders_menu_is_one_column_that_fits_a_short_window() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         resize_and_wait_for_layout(page, (1366, 650)).await?;
         let leader = page.wait_for_leader_except(&[]).await?;
         page.click("button", &format!("Actions for n{leader}")).await?;
@@ -188,5 +204,5 @@ async fn the_leaders_menu_is_one_column_that_fits_a_short_window() -> Outcome {
         assert!(menu.y + menu.height <= stage.y + stage.height - 16.0, "{menu:?} in {stage:?}");
         Ok(())
     };
-    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000", story).await
+    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000", scenario).await
 }

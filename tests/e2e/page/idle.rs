@@ -15,19 +15,24 @@ const COUNT_CALLBACKS: &str = "
     window.setInterval = (work, ms) => repeat(ms <= 100 ? counted('timers', work) : work, ms);
     window.requestAnimationFrame = work => ask(counted('frames', work));";
 
-async fn wait_for(page: &Page, what: &str, condition: &str) -> WebDriverResult<()> {
+async fn wait_for_condition(page: &Page, what: &str, condition: &str) -> WebDriverResult<()> {
     let script = format!("return {condition}");
     page.wait_until(what, async || Ok((page.run_js(&script).await? == true).then_some(()))).await
 }
 
-async fn wait_for_loops(page: &Page) -> WebDriverResult<()> {
-    wait_for(page, "timers and frames", "callbacks.timers > 5 && callbacks.frames > 5").await
+async fn wait_for_timers_and_frames(page: &Page) -> WebDriverResult<()> {
+    wait_for_condition(page, "timers and frames", "callbacks.timers > 5 && callbacks.frames > 5")
+        .await
 }
 
 /// Waits for a second without a callback, and then resets the counts.
 async fn wait_until_idle(page: &Page) -> WebDriverResult<()> {
-    wait_for(page, "a second without callbacks", "performance.now() - callbacks.lastAt > 1000")
-        .await?;
+    wait_for_condition(
+        page,
+        "a second without callbacks",
+        "performance.now() - callbacks.lastAt > 1000",
+    )
+    .await?;
     page.run_js("callbacks.timers = callbacks.frames = 0").await?;
     Ok(())
 }
@@ -38,17 +43,17 @@ async fn a_paused_app_stops_its_timers_until_it_is_resized_or_plays() -> Outcome
         .open("?seed=42&paused", async |page| {
             page.add_init_script(COUNT_CALLBACKS).await?;
             page.open_app("?seed=42&speed=1000&paused").await?;
-            wait_for_loops(page).await?;
+            wait_for_timers_and_frames(page).await?;
             wait_until_idle(page).await?;
 
             page.resize(1000, 700).await?;
-            wait_for_loops(page).await?;
+            wait_for_timers_and_frames(page).await?;
             wait_until_idle(page).await?;
 
             page.click("button", "Play").await?;
             page.wait_for_leader_except(&[]).await?;
             // This is longer than the timers keep running after an event.
-            wait_for(page, "four seconds of playback", "callbacks.timers > 270").await?;
+            wait_for_condition(page, "four seconds of playback", "callbacks.timers > 270").await?;
 
             page.click("button", "Pause").await?;
             wait_until_idle(page).await?;

@@ -5,6 +5,7 @@ mod clicks;
 mod dialogs;
 mod explore;
 mod first_screen;
+mod focus;
 mod frame;
 mod idle;
 mod keyboard;

@@ -1,4 +1,4 @@
-//! The drawers, and where an address leads.
+//! The drawers, the display modes, and the URLs that select them.
 
 use driver::states::Run;
 use driver::stories::read_share_dialog;
@@ -8,7 +8,7 @@ use thirtyfour::{By, Key};
 const CAPTION: (&str, &str) = ("region", "What has just happened");
 
 #[tokio::test]
-async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcome {
+async fn the_drawers_start_closed_toggle_independently_and_are_remembered() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&mode=watch", async |page| {
             page.find(CAPTION.0, CAPTION.1).await?;
@@ -18,7 +18,8 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
             {
                 page.wait_until_gone(role, name).await?;
             }
-            // Each drawer opens and closes by itself.
+
+            // Each drawer toggles independently, without clearing the request bar.
             page.click("button", "Details").await?;
             page.find("tab", "Events").await?;
             page.wait_until_gone("complementary", "Faults").await?;
@@ -33,6 +34,7 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
                 Some("typed")
             );
 
+            // `q` cycles through the modes: play, study, and back to watch.
             page.press_keys("q").await?;
             page.find("region", "Request").await?;
             page.wait_until_gone("tab", "Events").await?;
@@ -41,16 +43,17 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
             page.find(CAPTION.0, CAPTION.1).await?;
             page.press_keys("q").await?;
             page.wait_until_gone("tab", "Events").await?;
-            // The key of a hidden panel switches to a mode that shows it.
+
+            // A hidden panel's shortcut opens its drawer.
             page.press_keys("j").await?;
             page.find("tab", "Checks").await?;
             page.click("button", "Details").await?;
             page.wait_until_gone("tab", "Events").await?;
 
-            // The browser remembers the mode, unless the address names one.
-            let asked =
+            // The browser remembers the mode, unless the URL specifies one.
+            let remove_mode_from_url =
                 "window.history.replaceState(null, '', location.pathname + '?seed=42&speed=50')";
-            page.run_js(asked).await?;
+            page.run_js(remove_mode_from_url).await?;
             page.reload().await?;
             page.find("complementary", "Faults").await?;
             page.wait_until_gone("tab", "Events").await?;
@@ -62,17 +65,22 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
 }
 
 #[tokio::test]
-async fn an_address_opens_a_lesson_at_a_step_and_a_challenge() -> Outcome {
+async fn a_url_opens_a_lesson_step_or_a_challenge() -> Outcome {
     Window::LAPTOP
         .open("?lesson=split-vote&step=3&speed=2000&mode=watch", async |page| {
             page.wait_for_text_in("region", "Guide", "Split vote").await?;
             page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
             page.wait_until_gone("tab", "Events").await?;
+
+            // The URL's mode applies inside the lesson.
             page.open_app("?lesson=split-vote&step=3&mode=study&speed=2000").await?;
             page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
             page.find("tab", "Events").await?;
+
             page.open_app("?challenge=quiet-election").await?;
             page.wait_for_text_in("region", "Challenge", "A quiet election").await?;
+
+            // An unknown lesson shows an error and starts an ordinary cluster.
             page.open_app("?lesson=no-such&speed=2000").await?;
             page.wait_for_text("There is no lesson “no-such” here. Choose one of these: one-copy")
                 .await?;
@@ -83,12 +91,16 @@ async fn an_address_opens_a_lesson_at_a_step_and_a_challenge() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome {
+async fn a_shared_link_keeps_the_mode_and_can_point_to_the_current_step() -> Outcome {
     Window::LAPTOP
         .open("?lesson=split-vote&step=3&speed=2000&mode=play", async |page| {
             page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
+
+            // By default, the link contains the run.
             let (link, ..) = read_share_dialog(page).await?;
             assert!(link.contains("?mode=play#run="), "{link}");
+
+            // Choose a link to the step instead.
             page.click_menu_item("Share…").await?;
             page.click("radio", "Step 3 of the lesson “Split vote”").await?;
             let field = page.find("textbox", "Link").await?;
@@ -98,6 +110,8 @@ async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome 
                     Ok(link.ends_with("?lesson=split-vote&step=3&mode=play").then_some(link))
                 })
                 .await?;
+
+            // It opens at that step, in play mode.
             page.load_url("about:blank").await?;
             page.load_url(&link).await?;
             page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
@@ -109,12 +123,15 @@ async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome 
 }
 
 #[tokio::test]
-async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
+async fn clicking_a_term_in_the_inspector_or_checks_shows_its_definition() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
+            // `i` opens the inspector.
             page.press_keys("i").await?;
             page.click("button", "votedFor").await?;
             page.wait_for_text("This is the candidate that a node has voted for").await?;
+
+            // `j` opens the checks.
             page.press_keys(Key::Escape + "j").await?;
             page.find("tabpanel", "verdicts panel").await?;
             page.click_element(&page.driver().find(By::Css(".verdict summary")).await?).await?;
@@ -126,18 +143,21 @@ async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_shared_run_offers_its_start_and_its_last_action() -> Outcome {
+async fn a_shared_run_offers_to_jump_to_its_start_or_last_action() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
+            // Share a run that continues past its last action.
             page.wait_for_leader_except(&[]).await?;
             page.click_node_button(2, "Kill").await?;
             page.wait_for_text_in("group", "n2", "Down").await?;
             page.press_keys(".").await?;
             let (link, ..) = read_share_dialog(page).await?;
+
             page.load_url("about:blank").await?;
             page.load_url(&link).await?;
             page.wait_for_text("You're viewing a run at").await?;
             page.find("button", "Last action").await?;
+
             page.click("button", "From the start").await?;
             page.wait_until_gone("button", "From the start").await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
@@ -147,18 +167,24 @@ async fn a_shared_run_offers_its_start_and_its_last_action() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
+async fn stepping_undoing_and_branching_each_report_what_happened() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
-            let whole = page.bounds_of("main", "Cluster view").await?;
+            let original = page.bounds_of("main", "Cluster view").await?;
+
+            // Each step describes its event.
             page.press_keys(".").await?;
             page.wait_for_text_in(CAPTION.0, CAPTION.1, "election timer expires").await?;
             page.press_keys(".").await?;
             page.wait_for_text_in(CAPTION.0, CAPTION.1, "would vote for n").await?;
+
+            // An undo names the action that it reverted.
             page.click_node_button(2, "Kill").await?;
             page.press_keys("u").await?;
             page.wait_for_text_in(CAPTION.0, CAPTION.1, "killing n2, was undone.").await?;
+
+            // Acting after a step back starts a new branch.
             page.press_keys(",").await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             page.click_node_button(2, "Kill").await?;
@@ -168,11 +194,14 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
                 "The original events are still in branch",
             )
             .await?;
-            // Its row is there before and after, and covers no card.
+
+            // The status message neither resizes nor covers the cluster view.
             let row = page.bounds_of("region", "Status message").await?;
             let stage = page.bounds_of("main", "Cluster view").await?;
-            assert_eq!((stage.y, stage.height), (whole.y, whole.height));
+            assert_eq!((stage.y, stage.height), (original.y, original.height));
             assert!(row.y >= stage.y + stage.height, "{row:?} is over the stage, {stage:?}");
+
+            // Comparing the branches shows the action that separates them.
             page.click("button", "Compare").await?;
             page.press_keys("b").await?;
             page.wait_for_text("you ran kill n2").await?;
@@ -182,7 +211,7 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
 }
 
 #[tokio::test]
-async fn details_has_the_requests_as_a_tab_and_leaves_the_options_behind_more() -> Outcome {
+async fn details_lists_requests_in_a_tab_and_more_reveals_their_options() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=2000", async |page| {
             page.click("tab", "Requests").await?;
@@ -221,7 +250,7 @@ async fn the_filter_hides_a_topic_and_counts_its_changes() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() -> Outcome {
+async fn on_a_phone_the_events_tab_hides_the_request_bar_to_fit_four_events() -> Outcome {
     const HAS_FOUR_WHOLE_EVENTS: &str = "list => list.querySelectorAll('.event')[3]
         ?.getBoundingClientRect().bottom <= list.getBoundingClientRect().bottom";
 
@@ -229,6 +258,8 @@ async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() ->
         .with_site(async |page| {
             Run::History.open(page).await?;
             page.resize(390, 664).await?;
+
+            // `e` opens the events tab.
             page.press_keys("e").await?;
             let events = ("log", "Events, newest first");
             page.wait_for_js_on_element(
@@ -240,9 +271,11 @@ async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() ->
             .await?;
             page.wait_until_gone("textbox", "Key").await?;
 
+            // The requests tab brings the bar back.
             page.click("tab", "Requests").await?;
             page.find("textbox", "Key").await?;
 
+            // The sheet can be collapsed and expanded.
             page.click("button", "Hide details").await?;
             page.wait_until_gone("tab", "Events").await?;
             page.click("button", "Show details").await?;

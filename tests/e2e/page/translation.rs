@@ -14,7 +14,7 @@ const HAS_VERBATIM: &str = "(selector, text) =>
         .some(it => it.textContent === text) || null";
 
 #[tokio::test]
-async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outcome {
+async fn translated_text_keeps_updating_and_names_and_values_stay_untranslated() -> Outcome {
     let lesson = Lesson::parse(Entry::named("leader-lost").ok_or("no such lesson")?.text)?;
     Window::LAPTOP
         .with_site(async |page| {
@@ -24,12 +24,15 @@ async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outc
                 page.translate(translator).await?;
                 page.wait_for_translation("#card-2", "").await?;
 
+                // New text is translated, except for the node's name.
                 page.click_node_button(2, "Kill").await?;
                 page.wait_for_translation("#card-2", "Down").await?;
                 page.wait_for_translation(EVENTS, "n2 is killed").await?;
                 page.wait_for_js("the node's name", HAS_VERBATIM, &[json!("b"), json!("n2")])
                     .await?;
 
+                // Keys and values aren't translated either. The labels are, so find the fields by
+                // ID.
                 for (id, text) in [("key", "color"), ("value", "blue")] {
                     page.click_element(&page.driver().find(By::Id(id)).await?).await?;
                     page.press_with_control("a").await?;
@@ -40,7 +43,9 @@ async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outc
                 let pair = [json!("code"), json!("color = blue")];
                 page.wait_for_js("the key and its value", HAS_VERBATIM, &pair).await?;
 
-                // At the same address, the tab would resume the lesson at its second step.
+                // A lesson's steps are translated as they appear. Each translator uses a different
+                // speed, because at the same URL the tab would resume the lesson at its second
+                // step.
                 page.open_app(&format!("?speed={speed}&lesson=leader-lost")).await?;
                 page.find("region", "Guide").await?;
                 page.translate(translator).await?;
@@ -53,9 +58,11 @@ async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outc
                     page.find("button", "«Play»").await?;
                 }
 
+                // So is a dialog that opens later.
                 page.press_keys("S").await?;
                 page.wait_for_translation("dialog[open]", "Settings").await?;
                 page.press_keys(Key::Escape + "").await?;
+
                 assert_eq!(
                     page.take_console_errors().await?,
                     Vec::<String>::new(),

@@ -1,13 +1,14 @@
-//! The views of an instant: each opens, shows all nodes, and leads to another instant.
+//! The alternatives to the cluster view: logs, the space-time diagram, charts, and comparisons.
 
 use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Window};
 use serde_json::json;
+use thirtyfour::{By, Key};
 
 const FAST: &str = "?seed=42&speed=1000";
 
 #[tokio::test]
-async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
+async fn the_logs_view_lists_every_node_and_arrow_keys_move_between_entries() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
             let leader = page.wait_for_leader_except(&[]).await?;
@@ -15,11 +16,15 @@ async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
                 page.submit_set("color", value, leader).await?;
                 page.wait_for_response(&format!("set color {value}"), "success").await?;
             }
+
+            // `w` opens the logs view.
             page.click("button", "Pause").await?;
             page.press_keys("w").await?;
             for node in 1..=5 {
                 page.wait_for_text_in("table", "Logs of all nodes", &format!("n{node}")).await?;
             }
+
+            // The focus starts on the latest entry, and Left moves to the one before it.
             page.driver()
                 .execute(
                     "document.querySelector('.matrix button[tabindex=\"0\"]').focus()",
@@ -27,7 +32,7 @@ async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
                 )
                 .await?;
             page.wait_for_text("set color green").await?;
-            page.press_keys(thirtyfour::Key::Left + "").await?;
+            page.press_keys(Key::Left + "").await?;
             page.wait_for_text("set color blue").await?;
             Ok(())
         })
@@ -37,7 +42,7 @@ async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
 /// A card draws a log as a row of blocks. Their tooltips are built on hover, since building all of
 /// them would be too slow.
 #[tokio::test]
-async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
+async fn a_log_entry_gets_its_tooltip_on_hover() -> Outcome {
     const BLOCK: &str = ".block[data-entry='2'][data-safety=disk]";
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -45,21 +50,24 @@ async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
             page.wait_for_leader_except(&[]).await?;
             page.run_console_command("set color blue").await?;
             page.click("tab", "Events").await?;
+
+            // Step until the write is on a disk but isn't committed yet.
             let block = page
                 .wait_until("an entry on a disk that is not committed", async || {
                     page.click("button", "Step").await?;
-                    let found = page.driver().find_all(thirtyfour::By::Css(BLOCK)).await?;
+                    let found = page.driver().find_all(By::Css(BLOCK)).await?;
                     Ok(found.into_iter().next())
                 })
                 .await?;
-            assert_eq!(block.attr("title").await?, None, "nobody has pointed at it");
+            assert_eq!(block.attr("title").await?, None, "no tooltip before the hover");
+
             let area = page.element_bounds(&block).await?;
             page.move_mouse_to((area.x + area.width / 2.0, area.y + area.height / 2.0)).await?;
             page.wait_until("a title", async || {
                 let title = block.attr("title").await?.unwrap_or_default();
-                let is_whole = title.starts_with("Entry 2, term 1: ")
+                let is_expected = title.starts_with("Entry 2, term 1: ")
                     && title.ends_with("(on disk, not known to be committed)");
-                Ok(is_whole.then_some(()))
+                Ok(is_expected.then_some(()))
             })
             .await
             .map_err(Into::into)
@@ -67,12 +75,11 @@ async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
         .await
 }
 
-/// Fifty logs have thousands of entries: only visible ones are laid out, and the arrow keys reach
-/// all of them.
 #[tokio::test]
-async fn of_many_logs_only_the_visible_ones_are_drawn() -> Outcome {
+async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=51&speed=1000", async |page| {
+            // Five simulated seconds are enough for the first entry to reach all 51 nodes.
             page.wait_for_leader_except(&[]).await?;
             let is_replicated = page.wait_until("an entry in every log", async || {
                 let time = page.text_of("timer", "Cluster time").await?;
@@ -80,24 +87,28 @@ async fn of_many_logs_only_the_visible_ones_are_drawn() -> Outcome {
                 Ok(seconds.is_some_and(|seconds| seconds > 5.0).then_some(()))
             });
             page.fast_forward(is_replicated).await?;
+
+            // The logs view (`w`) renders only about a screenful of rows.
             page.click("button", "Pause").await?;
             page.press_keys("w").await?;
             page.wait_for_text_in("table", "Logs of all nodes", "n1").await?;
-            let rows = "return document.querySelectorAll('.matrix tr[data-node]').length";
+            let count_rows = "return document.querySelectorAll('.matrix tr[data-node]').length";
             page.wait_until("the rows that are seen", async || {
-                let rows = page.run_js(rows).await?.as_u64().unwrap_or_default();
+                let rows = page.run_js(count_rows).await?.as_u64().unwrap_or_default();
                 Ok((10..30).contains(&rows).then_some(()))
             })
             .await?;
+
+            // Down still visits every row.
             page.run_js("document.querySelector('.matrix button[data-node=\"1\"]').focus()")
                 .await?;
             for node in 2..=51 {
-                page.press_keys(thirtyfour::Key::Down + "").await?;
-                let here = "return document.activeElement.dataset.node ?? ''";
+                page.press_keys(Key::Down + "").await?;
+                let read_focused_node = "return document.activeElement.dataset.node ?? ''";
                 let wanted = node.to_string();
                 page.wait_until(&format!("the log of n{node}"), async || {
-                    let here = page.run_js(here).await?;
-                    Ok((here == wanted).then_some(()))
+                    let focused_node = page.run_js(read_focused_node).await?;
+                    Ok((focused_node == wanted).then_some(()))
                 })
                 .await?;
             }
@@ -108,20 +119,22 @@ async fn of_many_logs_only_the_visible_ones_are_drawn() -> Outcome {
 }
 
 #[tokio::test]
-async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outcome {
+async fn clicking_the_space_time_diagram_jumps_to_that_time() -> Outcome {
     for screen in ["", "&projector"] {
         Window::LAPTOP
             .open(&format!("{FAST}{screen}"), async |page| {
                 page.wait_for_leader_except(&[]).await?;
                 page.click("button", "Pause").await?;
                 let before = driver::states::read_paused_clock(page).await?;
-                // A projector has no row of views until one is shown; it has the keys.
+
+                // Open the diagram with `d`, since projector mode hides the view switcher.
                 page.press_keys("d").await?;
                 page.wait_for_text("Show recent messages as a table").await?;
-                let canvas = page.driver().find(thirtyfour::By::Id("spacetime-canvas")).await?;
-                let said = canvas.attr("aria-label").await?.unwrap_or_default();
-                assert!(said.contains("messages arrived"), "{said}");
-                // Some time before now, which is at the right.
+                let canvas = page.driver().find(By::Id("spacetime-canvas")).await?;
+                let label = canvas.attr("aria-label").await?.unwrap_or_default();
+                assert!(label.contains("messages arrived"), "{label}");
+
+                // The present is at the right edge, so this clicks on the past.
                 let area = page.element_bounds(&canvas).await?;
                 let at = (area.x + area.width * 0.8, area.y + area.height / 2.0);
                 page.send_mouse_event("mousePressed", at).await?;
@@ -130,6 +143,8 @@ async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outc
                     Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
                 })
                 .await?;
+
+                // `v` returns to the cluster view.
                 page.press_keys("v").await?;
                 page.find("group", "n1").await?;
                 Ok(())
@@ -140,36 +155,43 @@ async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outc
 }
 
 #[tokio::test]
-async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
+async fn selecting_an_interval_in_the_charts_jumps_to_it() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
             let leader = page.wait_for_leader_except(&[]).await?;
             page.submit_set("color", "blue", leader).await?;
             page.wait_for_response("set color blue", "success").await?;
             page.click("button", "Pause").await?;
+
+            // `C` opens the charts.
             page.press_keys("C").await?;
             for chart in ["Throughput", "Commit latency", "Elections"] {
                 page.find("heading", chart).await?;
                 let drawing = format!(".chart svg[role=img][aria-label^=\"{chart}: \"]");
-                page.driver().find(thirtyfour::By::Css(drawing)).await?;
+                page.driver().find(By::Css(drawing)).await?;
             }
             page.wait_for_text(&format!("n{leader} is leader in term")).await?;
-            // The charts go to the end of the branch, whatever instant is shown.
+
+            // Hovering selects an interval.
             let before = driver::states::read_paused_clock(page).await?;
-            let over = page.driver().find(thirtyfour::By::Css(".charts-over")).await?;
+            let overlay = page.driver().find(By::Css(".charts-over")).await?;
             page.driver()
                 .action_chain()
-                .move_to_element_with_offset(&over, -150, 0)
+                .move_to_element_with_offset(&overlay, -150, 0)
                 .perform()
                 .await?;
             page.wait_for_text("Selected").await?;
-            // At the pointer: the middle may lie beyond the end.
+
+            // Click where the pointer is, because the chart's center may be past the end of the
+            // run.
             page.driver().action_chain().click().perform().await?;
             page.wait_until("another instant", async || {
                 Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
             })
             .await?;
-            // The same by keyboard: the intervals are a table of buttons.
+
+            // Return to the present with `n`, and jump again by keyboard, using the table of
+            // intervals.
             page.press_keys("n").await?;
             page.wait_until("the end", async || {
                 Ok((page.text_of("timer", "Cluster time").await? == before).then_some(()))
@@ -178,10 +200,10 @@ async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
             page.driver()
                 .execute("document.querySelector('.diagram-table summary').focus()", Vec::new())
                 .await?;
-            page.press_keys(thirtyfour::Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.wait_for_text_in("table", "The latest intervals", &format!("n{leader}")).await?;
-            page.press_keys(thirtyfour::Key::Tab + "").await?;
-            page.press_keys(thirtyfour::Key::Enter + "").await?;
+            page.press_keys(Key::Tab + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.wait_until("another instant", async || {
                 Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
             })
