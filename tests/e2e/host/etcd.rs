@@ -1,4 +1,4 @@
-//! A real etcd on the stage: three processes, the page, and etcd's own client beside it.
+//! Tests the app with a real three-member etcd cluster, using `etcdctl` to confirm a write.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,10 +9,10 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 /// Reads a key from a member with `etcdctl`.
-fn read_by_etcdctl(data: &Path, node: &str, key: &str) -> String {
-    let kept = fs::read_to_string(data.join("cluster.json")).expect("the addresses");
-    let kept: Value = serde_json::from_str(&kept).expect("they are JSON");
-    let port = kept["members"][node]["client"].to_string();
+fn read_with_etcdctl(data: &Path, node: &str, key: &str) -> String {
+    let cluster = fs::read_to_string(data.join("cluster.json")).expect("the addresses");
+    let cluster: Value = serde_json::from_str(&cluster).expect("they are JSON");
+    let port = cluster["members"][node]["client"].to_string();
     let output = Command::new(env::var_os("ETCDCTL").expect("$ETCDCTL names the client"))
         .env("ETCDCTL_API", "3")
         .args([&format!("--endpoints=127.0.0.1:{port}"), "get", key, "--print-value-only"])
@@ -21,8 +21,8 @@ fn read_by_etcdctl(data: &Path, node: &str, key: &str) -> String {
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
-/// How many processes have this folder in their command.
-fn processes(data: &Path) -> usize {
+/// Counts the processes whose command line mentions the `data` folder.
+fn count_processes(data: &Path) -> usize {
     let data = data.to_string_lossy().into_owned();
     let all = fs::read_dir("/proc").expect("the processes").filter_map(Result::ok);
     let commands = all.filter_map(|process| fs::read(process.path().join("cmdline")).ok());
@@ -30,66 +30,78 @@ fn processes(data: &Path) -> usize {
 }
 
 #[tokio::test]
-async fn a_real_cluster_is_seen_and_broken() -> Outcome {
+async fn an_etcd_cluster_accepts_writes_after_faults_and_exits_with_the_server() -> Outcome {
     let data = TempDir::new()?;
-    let (etcd, folder) =
-        (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
+    let etcd = env::var("ETCD").expect("$ETCD names the program");
+    let folder = data.path().display().to_string();
     let page = files::app_folder();
     let arguments =
         ["--etcd", &etcd, "--page", &page, "--data", &folder, "--fast", "--latency", "250"];
-    let (hub, addresses) = KvorumServer::start(&arguments, 1).await;
+    let (server, addresses) = KvorumServer::start(&arguments, 1).await;
+
     Window::LAPTOP
         .open_at(&format!("{}/?mode=study", addresses[0]), async |page| {
-            // At this latency, a first leader may lose its place before the others hear of it.
-            super::nodes::logs_agree(page).await?;
+            // At this latency, the first leader may be deposed before the others hear of it.
+            super::nodes::wait_for_matching_logs(page).await?;
             let leader = page.wait_for_leader_except(&[]).await?;
             page.wait_for_text("etcd 3.").await?;
+
+            // A write from the page is visible to etcd's own client.
             page.submit_set("city", "Oslo", leader).await?;
             page.wait_for_response("set city Oslo", "success").await?;
-            assert_eq!(read_by_etcdctl(data.path(), &leader.to_string(), "city"), "Oslo");
+            assert_eq!(read_with_etcdctl(data.path(), &leader.to_string(), "city"), "Oslo");
+
+            // Inject three kinds of faults: a crash, a lost message, and a partition.
             page.click_node_button(leader, "Kill").await?;
-            let next = page.wait_for_leader_except(&[leader]).await?;
+            let next_leader = page.wait_for_leader_except(&[leader]).await?;
             page.click_node_button(leader, "Restart").await?;
-            drops_a_message(page).await?;
-            cuts_by_hand(page, next).await?;
-            page.submit_set("city", "Rome", next).await?;
+            drop_a_message(page).await?;
+            isolate_leader_and_heal(page, next_leader).await?;
+
+            // The cluster still accepts writes.
+            page.submit_set("city", "Rome", next_leader).await?;
             page.wait_for_response("set city Rome", "success").await?;
             assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await?;
-    assert!(processes(data.path()) >= 3);
-    drop(hub);
+
+    // Stopping the server stops all three members within ten seconds.
+    assert!(count_processes(data.path()) >= 3);
+    drop(server);
     for _ in 0..100 {
-        if processes(data.path()) == 0 {
+        if count_processes(data.path()) == 0 {
             return Ok(());
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    panic!("{} processes are left over", processes(data.path()));
+    panic!("{} processes are left over", count_processes(data.path()));
 }
 
-/// Closes the card of a message that has arrived before it was held.
-pub(super) const CLOSE_IF_LATE: &str = "const card = document.querySelector('.fault-card');
+/// Closes a message's card if the message was delivered before the card could hold it.
+pub(super) const CLOSE_CARD_IF_DELIVERED: &str =
+    "const card = document.querySelector('.fault-card');
     if (card?.textContent.includes('too late to hold')) card.querySelector('button').click();";
 
-/// A message is held while its card is open, and dropped there.
-async fn drops_a_message(page: &Page) -> Outcome {
+/// Opens the card of a message in flight, which holds the message, and clicks *Drop*.
+async fn drop_a_message(page: &Page) -> Outcome {
     page.wait_until("a message that was dropped", async || {
-        page.run_js(CLOSE_IF_LATE).await?;
+        page.run_js(CLOSE_CARD_IF_DELIVERED).await?;
         if page.run_js("return !document.querySelector('.opened :is(.menu, .fault-card)')").await?
             == Value::Bool(true)
         {
             page.press_keys("m").await?;
         }
+
         // Take the newest message, so that it is held before it arrives.
         page.run_js(
             "[...document.querySelectorAll('.message-list .menu-item:has(small)')].at(-1)?.click()",
         )
         .await?;
-        let drop = "[...document.querySelectorAll('.fault-card button')].find(it => \
+        let drop_button = "[...document.querySelectorAll('.fault-card button')].find(it => \
             it.textContent === 'Drop')";
-        page.run_js(&format!("{drop}?.click()")).await?;
+        page.run_js(&format!("{drop_button}?.click()")).await?;
+
         // On a busy machine the message may arrive before the click does, and another one is tried.
         let is_lost =
             "return document.body.innerText.includes('is lost because it was dropped manually')";
@@ -99,21 +111,28 @@ async fn drops_a_message(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// A line between the cards cuts the network, and a button heals it.
-async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
-    let others: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
-    let (own, other) =
-        (page.card_center(leader).await?, page.midpoint_between_cards(others[0], others[1]).await?);
-    // The line crosses between the leader and the others, and is short enough to begin on the stage
-    // for any leader.
-    let middle = (own.0.midpoint(other.0), own.1.midpoint(other.1));
-    let (dx, dy) = (other.0 - own.0, other.1 - own.1);
+/// Draws a line that cuts off the leader, waits for a new leader, and heals the partition.
+async fn isolate_leader_and_heal(page: &Page, leader: u32) -> Outcome {
+    let followers: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
+    let leader_center = page.card_center(leader).await?;
+    let followers_center = page.midpoint_between_cards(followers[0], followers[1]).await?;
+
+    // The line crosses between the leader and the others, and is short enough to begin inside the
+    // cluster view for any leader.
+    let middle = (
+        leader_center.0.midpoint(followers_center.0),
+        leader_center.1.midpoint(followers_center.1),
+    );
+    let (dx, dy) = (followers_center.0 - leader_center.0, followers_center.1 - leader_center.1);
     let end = |by: f64| (middle.0 - dy * by, middle.1 + dx * by);
     page.drag([end(-0.4), middle, end(0.4)]).await?;
-    // The side of n1 is counted first.
+
+    // The side with n1 is listed first.
     page.wait_for_text(if leader == 1 { "1 | 2" } else { "2 | 1" }).await?;
-    let new = page.wait_for_leader_except(&[leader]).await?;
-    assert!(others.contains(&new));
+
+    let new_leader = page.wait_for_leader_except(&[leader]).await?;
+    assert!(followers.contains(&new_leader));
+
     page.press_keys("h").await?;
     page.wait_for_same_digest(&[1, 2, 3]).await?;
     Ok(())

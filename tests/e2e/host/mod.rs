@@ -1,20 +1,21 @@
-//! Serving and loading the page, and the hub behind it.
+//! Tests how the app is served and loaded, and how it works with the Kvorum server.
 
 mod class;
 #[cfg(target_os = "linux")]
 mod etcd;
 mod handout;
-mod later;
+mod lazy_loading;
 mod nodes;
 mod offline;
-mod picture;
+mod placeholder;
 mod preview;
 mod release;
 #[cfg(unix)]
 mod restart;
 #[cfg(unix)]
 mod serve;
-mod start;
+mod servers;
+mod startup;
 #[cfg(unix)]
 mod store;
 #[cfg(unix)]

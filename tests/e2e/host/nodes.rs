@@ -1,5 +1,4 @@
-//! Foreign programs on the stage, through `kvorum nodes`: Raft in three languages, and a program
-//! that is no Raft.
+//! Tests `kvorum nodes`, which shows a cluster of processes that run the user's own program.
 
 use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::{Value, json};
@@ -9,29 +8,33 @@ use crate::binary;
 use crate::looks::axe::Axe;
 
 /// Starts three nodes of a program. Returns the address of their page.
-async fn nodes(program: &[&str], latency: &str) -> (KvorumServer, String) {
+async fn start_nodes(program: &[&str], latency: &str) -> (KvorumServer, String) {
     let mut command = binary::command(&["nodes"]);
     command.current_dir(env!("CARGO_MANIFEST_DIR")).args(program);
     command.args(["--nodes", "3", "--latency", latency]);
-    let (hub, address) = binary::serve(&mut command).await;
-    (hub, format!("{}/?mode=study", address.trim_end_matches('/')))
+    let (server, address) = binary::serve(&mut command).await;
+    (server, format!("{}/?mode=study", address.trim_end_matches('/')))
 }
 
-/// The page treats all languages alike, and `crates/cli/tests/hub/nodes/storms.rs` runs each.
+/// A sample of the programs is enough, because the app treats all languages alike and the
+/// command's own tests run each of them.
 #[tokio::test]
-async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed() -> Outcome {
+async fn the_example_raft_programs_recover_from_a_crash_and_a_partition() -> Outcome {
     let rust = files::binaries_folder().join("examples/raft").display().to_string();
     let programs: [&[&str]; 3] = [
         &["python3", "content/programs/nodes/raft.py"],
         &["node", "content/programs/nodes/raft.js"],
         &[&rust],
     ];
-    for (place, program) in sweep::sample(3, programs).enumerate() {
-        let (_hub, address) = nodes(program, "20").await;
+
+    for (index, program) in sweep::sample(3, programs).enumerate() {
+        let (_server, address) = start_nodes(program, "20").await;
         Window::LAPTOP
             .open_at(&address, async |page| {
-                is_broken_and_healed(page).await?;
-                if place == 0 {
+                check_recovery_from_crash_and_partition(page).await?;
+
+                // Inspecting a node doesn't depend on the language, so check it only once.
+                if index == 0 {
                     page.click("button", "Inspect n1").await?;
                     page.wait_for_text_in("group", "Process output", "starts in term 0").await?;
                     page.click("button", "Pause").await?;
@@ -44,57 +47,65 @@ async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed()
     Ok(())
 }
 
-async fn is_broken_and_healed(page: &Page) -> Outcome {
-    let first = page.wait_for_leader_except(&[]).await?;
-    writes(page, "Oslo").await?;
-    page.click_node_button(first, "Kill").await?;
-    let second = page.wait_for_leader_except(&[first]).await?;
-    page.click_node_button(first, "Restart").await?;
-    page.submit_palette_command(&format!("partition n{second}")).await?;
+async fn check_recovery_from_crash_and_partition(page: &Page) -> Outcome {
+    let first_leader = page.wait_for_leader_except(&[]).await?;
+    set_city_with_retries(page, "Oslo").await?;
+
+    // Another node takes over when the leader crashes.
+    page.click_node_button(first_leader, "Kill").await?;
+    let second_leader = page.wait_for_leader_except(&[first_leader]).await?;
+    page.click_node_button(first_leader, "Restart").await?;
+
+    // The same happens when the new leader is cut off.
+    page.submit_palette_command(&format!("partition n{second_leader}")).await?;
     page.wait_for_text_in("list", "The cluster now", "Split ").await?;
-    page.wait_for_leader_except(&[second]).await?;
+    page.wait_for_leader_except(&[second_leader]).await?;
     page.click("button", "Heal").await?;
     page.wait_for_text("All links are restored.").await?;
-    writes(page, "Rome").await?;
-    logs_agree(page).await?;
+
+    // Afterward, writes succeed, the logs match, and no property was violated.
+    set_city_with_retries(page, "Rome").await?;
+    wait_for_matching_logs(page).await?;
     page.click("tab", "Checks").await?;
     page.wait_for_text("Kvorum checked 7 properties and saw no violations.").await?;
     Ok(())
 }
 
 /// Waits until all three nodes know that their logs are committed.
-pub(super) async fn logs_agree(page: &Page) -> Outcome {
-    const SAME: &str = "() => {
+pub(super) async fn wait_for_matching_logs(page: &Page) -> Outcome {
+    const LOGS_MATCH: &str = "() => {
         const ends = [1, 2, 3]
             .map(node => document.querySelector(`#card-${node} .block:last-child`));
         return ends.every(end =>
             end?.dataset.safety === 'committed' && end.dataset.entry === ends[0].dataset.entry);
     }";
-    page.wait_for_js("the same committed entry at the end of all logs", SAME, &[]).await?;
+    page.wait_for_js("the same committed entry at the end of all logs", LOGS_MATCH, &[]).await?;
     Ok(())
 }
 
-/// Sets a key. Real processes may hold an election at any time, and Raft may then refuse a write or
+/// Sets a key. Real processes may hold an election at any time, and Raft may then reject a write or
 /// leave it unanswered. So this waits, as a client does, until one of its writes succeeds.
-async fn writes(page: &Page, city: &str) -> Outcome {
-    const ANSWER: &str = "line => {
+async fn set_city_with_retries(page: &Page, city: &str) -> Outcome {
+    const RESPONSE_TONE: &str = "line => {
         const tone = document.querySelector(`[aria-label='Request ${line}']`)?.dataset.tone;
         return tone !== 'waiting' && tone;
     }";
+
     let mut attempt = 0;
-    let succeeds = async || {
+    let try_write = async || {
         attempt += 1;
         let value = format!("{city}{attempt}");
         page.submit_set("city", &value, page.wait_for_leader_except(&[]).await?).await?;
-        let tone =
-            page.wait_for_js("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
+        let tone = page
+            .wait_for_js("an answer", RESPONSE_TONE, &[json!(format!("set city {value}"))])
+            .await?;
         Ok((tone == "success").then_some(()))
     };
-    Ok(page.wait_until(&format!("a successful write of {city}"), succeeds).await?)
+    Ok(page.wait_until(&format!("a successful write of {city}"), try_write).await?)
 }
 
 /// A program that gossips, prints unrelated output on n2, and exits on a write.
-const GOSSIP: &str = r#"
+const GOSSIP_PROGRAM: &str = r#"
 import json, sys
 for line in sys.stdin:
     message = json.loads(line)
@@ -113,22 +124,32 @@ for line in sys.stdin:
 "#;
 
 #[tokio::test]
-async fn a_program_that_is_no_raft_is_shown_with_its_messages_and_its_problems() -> Outcome {
-    let (_hub, address) = nodes(&["python3", "-c", GOSSIP], "1500").await;
+async fn a_non_raft_program_is_shown_with_its_messages_and_errors() -> Outcome {
+    // The latency of 1,500 ms leaves time to click a message in flight.
+    let (_server, address) = start_nodes(&["python3", "-c", GOSSIP_PROGRAM], "1500").await;
     Window::LAPTOP
         .open_at(&address, async |page| {
+            // n2 is flagged for printing a line that isn't a message.
             page.wait_for_text_in("group", "n2", "problem").await?;
             page.wait_for_text_in("group", "n1", "Running").await?;
+
+            // The app doesn't describe this program in Raft's terms.
             let shown =
                 [page.text_of("list", "The cluster now").await?, page.card_text(1).await?].concat();
-            let words = ["term", "leader", "quorum", "violation", "entries"];
-            assert!(words.iter().all(|word| !shown.to_lowercase().contains(word)), "{shown}");
-            opens_gossip(page).await?;
+            let raft_words = ["term", "leader", "quorum", "violation", "entries"];
+            assert!(raft_words.iter().all(|word| !shown.to_lowercase().contains(word)), "{shown}");
+
+            // A message's card shows its JSON, with any HTML as plain text.
+            hold_gossip_message(page).await?;
             page.wait_for_text(r#"{"type": "gossip", "news": "<b>bold</b>"}"#).await?;
             Axe::new().judge_both(page, "the card of a program's message").await?;
+
+            // The recipient's log output appears once the message is delivered.
             page.click("button", "Duplicate").await?;
             page.wait_for_text("is duplicated").await?;
             page.wait_for_text("n3: has heard <b>bold</b>").await?;
+
+            // When a process exits, its card shows the error.
             page.submit_palette_command("set a 1 via n1").await?;
             page.wait_for_text_in("group", "n1", "writes are too hard").await?;
             Ok(())
@@ -136,9 +157,10 @@ async fn a_program_that_is_no_raft_is_shown_with_its_messages_and_its_problems()
         .await
 }
 
-/// Opens the card of a message, which holds it. One may arrive before that; then another is sent.
-async fn opens_gossip(page: &Page) -> Outcome {
-    const OPEN: &str = "
+/// Opens a gossip message's card, which holds the message. If it's delivered first, sends another.
+async fn hold_gossip_message(page: &Page) -> Outcome {
+    // Takes the next step toward an open card, and returns whether a message is being held.
+    const TRY_TO_HOLD: &str = "
         const named = (part, start) => [...document.querySelectorAll(part)]
             .findLast(it => it.textContent.startsWith(start));
         if (named('.fault-card .passage small', 'sent')?.textContent.includes('held')) return true;
@@ -149,10 +171,11 @@ async fn opens_gossip(page: &Page) -> Outcome {
         else if (named('.message-list small', 'No message'))
             named('.request-bar button', 'Get').click();
         return false;";
+
     page.select_target_node("n1").await?;
     let is_held = async || {
-        page.run_js(super::etcd::CLOSE_IF_LATE).await?;
-        Ok((page.run_js(OPEN).await? == Value::Bool(true)).then_some(()))
+        page.run_js(super::etcd::CLOSE_CARD_IF_DELIVERED).await?;
+        Ok((page.run_js(TRY_TO_HOLD).await? == Value::Bool(true)).then_some(()))
     };
     page.wait_until("a message that is held", is_held).await?;
     Ok(())

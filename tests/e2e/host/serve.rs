@@ -1,5 +1,5 @@
-//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real `curl`,
-//! and a browser. They use the profile of the release page, which is compiled already.
+//! Tests `cargo xtask serve` and `trunk serve` with real processes, `curl`, and a browser. They use
+//! the release build's Cargo profile, because that's already compiled.
 
 use std::net::TcpStream;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -12,9 +12,9 @@ use driver::serve::{CURL_GET, CURL_SET, DevServer, GET_RESPONSE, SET_RESPONSE, r
 use driver::{Outcome, Page, Window, files};
 use tokio::time::{sleep, timeout};
 
-use crate::binary;
+use super::servers::{curl_at, start_server};
 
-const END: Duration = Duration::from_secs(30);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn xtask_serve(options: &[&str]) -> Command {
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -22,24 +22,28 @@ fn xtask_serve(options: &[&str]) -> Command {
     command
 }
 
-/// Trunk serves here, since only Trunk knows the option. It is the one test with fixed ports: the
-/// README's lines name one.
+/// Passing `--no-autoreload`, which only Trunk knows, makes `xtask serve` use Trunk. This is the
+/// only test with fixed ports, because it runs the README's commands unchanged.
 #[tokio::test]
-async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
+async fn curl_and_the_page_share_one_cluster_under_trunk_serve() -> Outcome {
     let mut serve = DevServer::start(&mut xtask_serve(&["--no-autoreload", "true"]), "trunk-serve");
     serve.wait_for_output("server listening at", 1).await;
+
+    // Requests work before any page is open.
     assert_eq!(run_curl(CURL_SET).await, SET_RESPONSE, "{}", serve.output());
     assert_eq!(run_curl(CURL_GET).await, GET_RESPONSE);
 
-    // The page takes the cluster over as it is, and shows what the terminal asks.
+    // The page takes over the cluster with its data, and shows further requests.
     Window::LAPTOP
         .open_at("http://localhost:8080/?speed=1000", async |page| {
             page.wait_for_text("myKey = myValue").await?;
-            let asking =
+            let pending_write =
                 tokio::spawn(run_curl(r#"curl "http://localhost:8080/set?key=color&value=green""#));
             page.wait_for_text("color = green").await?;
-            assert_eq!(asking.await?, SET_RESPONSE);
+            assert_eq!(pending_write.await?, SET_RESPONSE);
             page.wait_for_text("c1").await?;
+
+            // While the page is paused, a request gets an explanation.
             page.click("button", "Pause").await?;
             assert!(run_curl(CURL_GET).await.contains("paused"));
             page.click("button", "Play").await?;
@@ -48,37 +52,41 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
         })
         .await?;
 
-    // The page is closed. A request may still go to it; that one ends when the hub has noticed and
-    // goes on from there.
+    // The server continues the cluster once the page is closed. The first request may fail, if the
+    // server forwards it to the page before noticing.
     let first = run_curl(CURL_GET).await;
-    let is_early = first.contains("was closed before it responded");
-    assert!(is_early || first == GET_RESPONSE, "{first}");
+    let reached_closed_page = first.contains("was closed before it responded");
+    assert!(reached_closed_page || first == GET_RESPONSE, "{first}");
     assert_eq!(
         run_curl(r#"curl "http://localhost:8080/get?key=color""#).await,
         r#"{"value":"green"}"#
     );
     assert_eq!(run_curl(r#"curl "http://localhost:8080/get?key=other""#).await, "Key not found");
 
-    // Trunk's hook has left the engine to another process.
+    // The JavaScript engine is built in the background, and served once it's ready.
     serve.wait_for_output("engine: ready", 1).await;
     for file in ["code-editor.js", "code-engine.wasm"] {
         let head = run_curl(&format!("curl --head http://localhost:8080/{file}")).await;
         assert!(head.starts_with("HTTP/1.1 200"), "{file}: {head}");
     }
 
+    // The Kvorum server, on port 8081, exits along with Trunk.
     serve.kill();
-    let is_over = async {
+    let port_closes = async {
         while TcpStream::connect("127.0.0.1:8081").is_ok() {
             sleep(Duration::from_millis(100)).await;
         }
     };
-    assert!(timeout(END, is_over).await.is_ok(), "the hub ends with the page's server");
+    assert!(
+        timeout(SHUTDOWN_TIMEOUT, port_closes).await.is_ok(),
+        "the Kvorum server outlived Trunk"
+    );
     Ok(())
 }
 
-/// Puts a hub into the folder that starts only once the file `built` is there too. The engines are
-/// built after the hub.
-fn slow_hub(folder: &Path) -> std::io::Result<()> {
+/// Simulates a slow build with a wrapper that starts the real server only once a file named `built`
+/// appears in `folder`. The engines are built after the server, so they're delayed too.
+fn install_delayed_server(folder: &Path) -> std::io::Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
@@ -92,28 +100,35 @@ fn slow_hub(folder: &Path) -> std::io::Result<()> {
 }
 
 #[tokio::test]
-async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome {
+async fn the_page_works_before_the_server_and_the_javascript_engine_are_built() -> Outcome {
     let folder = files::output_path("slow-hub");
-    slow_hub(&folder)?;
+    install_delayed_server(&folder)?;
     let mut command = xtask_serve(&["--port", "0"]);
     let mut serve = DevServer::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-serve");
     let address = serve.wait_for_output("The app is ready: ", 1).await;
-    let curl = async |line: &str| run_curl(&line.replace("http://localhost:8080", &address)).await;
+    let curl = async |line: &str| curl_at(line, &address).await;
+
     let story = async |page: &Page| {
+        // During the build, the page works, but `curl` and the Code mode have to wait.
         page.submit_set("color", "blue", page.wait_for_leader_except(&[]).await?).await?;
         page.wait_for_response("set color blue", "success").await?;
-        let early = curl(CURL_SET).await;
-        assert!(early.starts_with("Kvorum is still building the server"), "{early}");
+        let early_response = curl(CURL_SET).await;
+        assert!(
+            early_response.starts_with("Kvorum is still building the server"),
+            "{early_response}"
+        );
         page.click_menu_item("Code").await?;
         page.wait_for_text_in("region", "Code", "The JavaScript engine is still building").await?;
 
+        // Let the server's build finish.
         fs::write(folder.join("built"), "")?;
         serve.wait_for_output("server: ready", 1).await;
-        // The hub has joined the cluster of the page, and has not replaced it.
+        // The server has adopted the page's cluster, so the earlier write is still there.
         assert_eq!(curl(&CURL_GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
         assert_eq!(curl(CURL_SET).await, SET_RESPONSE);
         assert_eq!(curl(CURL_GET).await, GET_RESPONSE);
 
+        // Once the engine is ready, the page can run a program, which then serves `curl`.
         serve.wait_for_output("engine: ready", 1).await;
         page.wait_until_text_gone("The JavaScript engine is still building").await?;
         page.click("button", "Run the program on a new cluster").await?;
@@ -121,13 +136,13 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         let is_written = async || Ok((curl(CURL_SET).await == SET_RESPONSE).then_some(()));
         page.wait_until("a write to the program", is_written).await?;
 
-        // Without the page, the same hub goes on with the program, now that it has an engine too.
+        // Once the server has the engine too, it keeps running the program without the page.
         serve.wait_for_output("server: the JavaScript engine is ready", 1).await;
         page.open_blank_page().await?;
         let is_read = async || Ok((curl(CURL_GET).await == GET_RESPONSE).then_some(()));
         page.wait_until("a read without a page", is_read).await?;
-        let old = curl(&CURL_GET.replace("myKey", "color")).await;
-        assert_eq!(old, "Key not found", "the cluster is the program's");
+        let old_key = curl(&CURL_GET.replace("myKey", "color")).await;
+        assert_eq!(old_key, "Key not found", "the cluster is the program's");
         Ok(())
     };
     Window::LAPTOP.open_at(&format!("{address}/?speed=1000"), story).await
@@ -142,26 +157,33 @@ const SLOW_STORAGE: &str = "
         set.call(this, handler && later);
     } });";
 
-/// A development server reloads the page after every change, whatever a terminal is doing.
+/// A development server reloads the page after every change, even while a client is writing.
 #[tokio::test]
-async fn a_write_during_a_reload_outlives_the_run_that_the_browser_has_kept() -> Outcome {
-    let (_hub, address) = binary::serve(&mut binary::command(&[])).await;
-    let curl = async |line: &str| run_curl(&line.replace("http://localhost:8080", &address)).await;
+async fn a_write_during_a_reload_is_not_overwritten_by_the_browsers_saved_run() -> Outcome {
+    let (_server, address) = start_server().await;
+    let curl = async |line: &str| curl_at(line, &address).await;
     let story = async |page: &Page| {
         page.wait_for_leader_except(&[]).await?;
-        let other_run =
+        let saved_run_other_than =
             "known => { const run = sessionStorage['kvorum-run']; return run !== known && run }";
-        page.wait_for_js("a saved run", other_run, &["".into()]).await?;
+        page.wait_for_js("a saved run", saved_run_other_than, &["".into()]).await?;
+
+        // Write while the page is away, so that the browser's saved run lacks the write.
         page.open_blank_page().await?;
         // The first request may still go to the page that has left.
         let is_written = async || Ok((curl(CURL_SET).await == SET_RESPONSE).then_some(()));
         page.wait_until("a write without a page", is_written).await?;
 
+        // The page returns and gets the server's run before it can read its own.
         page.add_init_script(SLOW_STORAGE).await?;
         page.open_app("?speed=1000").await?;
         page.wait_for_text("myKey = myValue").await?;
-        let kept = page.run_js("window.storageMayOpen = true; return sessionStorage['kvorum-run']");
-        page.wait_for_js("a run that is saved again", other_run, &[kept.await?]).await?;
+
+        // When the older run does become readable, it must not replace the server's.
+        let saved_run =
+            page.run_js("window.storageMayOpen = true; return sessionStorage['kvorum-run']");
+        page.wait_for_js("a run that is saved again", saved_run_other_than, &[saved_run.await?])
+            .await?;
         assert_eq!(curl(CURL_GET).await, GET_RESPONSE);
         Ok(())
     };

@@ -1,31 +1,40 @@
-//! Several tabs and reloads with one hub.
+//! Tests how the server hands its cluster to a tab after a reload, and from one tab to another.
 
-use std::time::Duration;
+use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE};
+use driver::{Outcome, Page, Window, stories};
+use thirtyfour::error::WebDriverResult;
 
-use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE, run_curl};
-use driver::{KvorumServer, Outcome, Page, Window, stories};
-use tokio::time::sleep;
+use super::servers::{curl_at, start_server};
 
-use crate::binary;
+const OTHER_CLUSTER_NOTICE: &str = "HTTP clients are using a different cluster";
 
-const ELSEWHERE: &str = "HTTP clients are using a different cluster";
-
-pub(super) async fn hub() -> (KvorumServer, String) {
-    binary::serve(&mut binary::command(&[])).await
+/// Waits until the server has taken the cluster back from a tab that has left. Until then, it
+/// forwards requests to that tab, where they fail.
+async fn wait_until_server_runs_cluster(page: &Page, address: &str) -> WebDriverResult<()> {
+    page.wait_until("the server to run the cluster", async || {
+        // Unlike a request for a key, this one doesn't resume a paused cluster.
+        let status = curl_at("curl http://localhost:8080/cluster", address).await;
+        Ok(status.contains(r#""nodes":"#).then_some(()))
+    })
+    .await
 }
 
 #[tokio::test]
-async fn a_reload_shows_a_paused_cluster_at_its_instant() -> Outcome {
-    let (_hub, address) = hub().await;
+async fn a_paused_cluster_is_unchanged_after_leaving_the_page_and_reloading() -> Outcome {
+    let (_server, address) = start_server().await;
     let story = async |page: &Page| {
         page.wait_for_leader_except(&[]).await?;
         page.click("button", "Pause").await?;
         let (_, digest, time) = stories::read_share_dialog(page).await?;
+
+        // An action that was undone must not come back.
         page.click_node_button(2, "Kill").await?;
         page.click("button", "Undo").await?;
+
+        // While the tab is away, the server has the cluster and must keep it paused.
         page.open_blank_page().await?;
-        // The hub would play meanwhile.
-        sleep(Duration::from_millis(300)).await;
+        wait_until_server_runs_cluster(page, &address).await?;
+
         page.go_back().await?;
         page.reload().await?;
         page.wait_for_leader_except(&[]).await?;
@@ -38,26 +47,31 @@ async fn a_reload_shows_a_paused_cluster_at_its_instant() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_second_window_says_that_terminals_use_another_and_takes_over() -> Outcome {
-    let (_hub, address) = hub().await;
-    let curl = async |line: &str| run_curl(&line.replace("http://localhost:8080", &address)).await;
+async fn a_second_window_can_take_over_the_cluster_that_http_clients_use() -> Outcome {
+    let (_server, address) = start_server().await;
+    let curl = async |line: &str| curl_at(line, &address).await;
     let story = async |page: &Page| {
         page.wait_for_leader_except(&[]).await?;
         assert_eq!(curl(CURL_SET).await, SET_RESPONSE);
+
+        // A second window starts with a cluster of its own.
         let first = page.driver().window().await?;
         let second = page.driver().new_window().await?;
         page.switch_to_tab(second).await?;
         page.open_app_at(&format!("{address}/?speed=1000")).await?;
-        page.wait_for_text(ELSEWHERE).await?;
+        page.wait_for_text(OTHER_CLUSTER_NOTICE).await?;
+
+        // After taking over, it shows the earlier write and serves new requests.
         page.click("button", "Take over").await?;
         page.wait_for_text("myKey = myValue").await?;
-        page.wait_until_text_gone(ELSEWHERE).await?;
+        page.wait_until_text_gone(OTHER_CLUSTER_NOTICE).await?;
         assert_eq!(curl(&CURL_SET.replace("myKey", "second")).await, SET_RESPONSE);
         page.wait_for_text("second = myValue").await?;
         assert_eq!(curl(CURL_GET).await, GET_RESPONSE);
 
+        // Now the first window gets the notice.
         page.switch_to_tab(first).await?;
-        page.wait_for_text(ELSEWHERE).await?;
+        page.wait_for_text(OTHER_CLUSTER_NOTICE).await?;
         Ok(())
     };
     Window::LAPTOP.open_at(&format!("{address}/?speed=1000"), story).await

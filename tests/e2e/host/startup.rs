@@ -1,12 +1,12 @@
-//! The page starts from anywhere, and explains when it can't.
+//! Tests that the app starts on any web host, and explains the problem when it can't.
 
 use axum::http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use driver::{HoldMode, Outcome, Site, Window};
 
-const GUIDE: &str = include_str!("../../../docs/install.md");
+const INSTALL_GUIDE: &str = include_str!("../../../docs/install.md");
 
 /// Checks that the page doesn't start, and that its alert contains each of these texts.
-async fn assert_explains(window: Window, site: &Site, texts: &[&str]) -> Outcome {
+async fn assert_startup_alert(window: Window, site: &Site, texts: &[&str]) -> Outcome {
     window
         .open_at(&site.blank_page_url(), async |page| {
             page.load_url(&site.url()).await?;
@@ -22,21 +22,21 @@ async fn assert_explains(window: Window, site: &Site, texts: &[&str]) -> Outcome
 }
 
 #[tokio::test]
-async fn the_page_starts_from_any_folder_and_stays_at_home() -> Outcome {
+async fn the_app_starts_from_a_subfolder_and_requests_nothing_from_other_origins() -> Outcome {
     let site = Site::start().await;
     Window { records_requests: true, ..Window::LAPTOP }
         .open_at(&site.url(), async |page| {
             page.find("heading", "Kvorum").await?;
             assert_eq!(page.driver().title().await?, "Kvorum");
-            let loading = page.run_js("return document.getElementById('boot')").await?;
-            assert!(loading.is_null(), "the loading line is gone once Kvorum draws");
+            let loading_message = page.run_js("return document.getElementById('boot')").await?;
+            assert!(loading_message.is_null(), "the loading line is gone once Kvorum draws");
 
             assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             let requests = page.take_requested_urls().await?;
             assert!(requests.iter().any(|url| url.ends_with(".wasm")), "{requests:?}");
             for url in requests {
-                let at_home = url.starts_with(site.origin()) || url.starts_with("data:");
-                assert!(at_home, "the page asked for {url}");
+                let is_own_resource = url.starts_with(site.origin()) || url.starts_with("data:");
+                assert!(is_own_resource, "the page asked for {url}");
             }
             Ok(())
         })
@@ -44,16 +44,16 @@ async fn the_page_starts_from_any_folder_and_stays_at_home() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_program_that_does_not_arrive_is_explained() -> Outcome {
+async fn a_failed_download_advises_checking_the_connection() -> Outcome {
     let init_script = "window.fetch = () => Promise.reject(new TypeError('Failed to fetch'));";
     let offline = Window { init_script, ..Window::LAPTOP };
 
     let texts = ["Kvorum could not be loaded. Check the connection", "reload the page"];
-    assert_explains(offline, &Site::start().await, &texts).await
+    assert_startup_alert(offline, &Site::start().await, &texts).await
 }
 
 #[tokio::test]
-async fn a_file_that_the_host_lacks_is_named() -> Outcome {
+async fn the_alert_names_a_file_that_is_missing_or_served_incorrectly() -> Outcome {
     for (site, reason) in [
         (
             Site::start_without_files(".wasm").await,
@@ -64,13 +64,13 @@ async fn a_file_that_the_host_lacks_is_named() -> Outcome {
         (Site::start_without_files(".css").await, ".css isn't available"),
         (Site::start_with_fallback(".css").await, ".css is served as text/html"),
     ] {
-        assert_explains(Window::LAPTOP, &site, &[reason, "Reload the page"]).await?;
+        assert_startup_alert(Window::LAPTOP, &site, &[reason, "Reload the page"]).await?;
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_missing_second_download_is_not_blamed_on_the_connection() -> Outcome {
+async fn a_404_for_the_second_download_is_reported_as_a_missing_file() -> Outcome {
     let site = Site::start_holding_files("kvorum-later", HoldMode::NotFound).await;
     Window::LAPTOP
         .open_at(&site.blank_page_url(), async |page| {
@@ -82,7 +82,7 @@ async fn a_missing_second_download_is_not_blamed_on_the_connection() -> Outcome 
 }
 
 #[tokio::test]
-async fn what_the_hosts_policy_must_allow_is_named() -> Outcome {
+async fn the_alert_names_the_directive_that_the_content_security_policy_lacks() -> Outcome {
     for (policy, missing) in [
         ("default-src 'self'", "script-src 'self' 'wasm-unsafe-eval'"),
         ("default-src 'self' 'wasm-unsafe-eval'", "style-src-attr 'unsafe-inline'"),
@@ -90,14 +90,15 @@ async fn what_the_hosts_policy_must_allow_is_named() -> Outcome {
         ("style-src 'unsafe-inline'", "style-src 'self'"),
     ] {
         let site = Site::start_with_header("/", CONTENT_SECURITY_POLICY, policy).await;
-        assert_explains(Window::LAPTOP, &site, &[missing, "Content-Security-Policy"]).await?;
+        assert_startup_alert(Window::LAPTOP, &site, &[missing, "Content-Security-Policy"]).await?;
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn the_policy_in_the_guide_is_enough() -> Outcome {
-    let policy = GUIDE.lines().find_map(|line| line.strip_prefix("    Content-Security-Policy: "));
+async fn the_app_runs_under_the_content_security_policy_in_the_install_guide() -> Outcome {
+    let policy =
+        INSTALL_GUIDE.lines().find_map(|line| line.strip_prefix("    Content-Security-Policy: "));
     let policy = policy.expect("the guide shows a policy");
     let site = Site::start_with_header("", CONTENT_SECURITY_POLICY, policy).await;
 
@@ -135,7 +136,7 @@ async fn a_browser_without_a_needed_feature_is_called_too_old() -> Outcome {
         "delete HTMLElement.prototype.popover;",
     ] {
         let old_browser = Window { init_script, ..Window::LAPTOP };
-        assert_explains(old_browser, &site, &["This browser is too old"]).await?;
+        assert_startup_alert(old_browser, &site, &["This browser is too old"]).await?;
     }
     Ok(())
 }
