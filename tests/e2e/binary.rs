@@ -14,6 +14,6 @@ pub(crate) fn command(arguments: &[&str]) -> Command {
 /// Starts a command that serves the app on a free port, and returns the server and its address.
 pub(crate) async fn serve(command: &mut Command) -> (KvorumServer, String) {
     command.args(["--no-open", "--port", "0", "--page"]).arg(files::app_folder());
-    let (hub, mut addresses) = KvorumServer::start_on_own_port(command, 1).await;
-    (hub, addresses.remove(0))
+    let (server, mut addresses) = KvorumServer::start_on_own_port(command, 1).await;
+    (server, addresses.remove(0))
 }

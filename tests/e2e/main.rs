@@ -10,14 +10,14 @@
 //!
 //! Everything else, including the web server, runs inside the test process.
 
-mod anything;
 mod binary;
 mod cluster;
 mod code;
 mod course;
+mod driver_retries;
 mod host;
 mod lab;
 mod looks;
+mod monkey;
 mod page;
 mod runs;
-mod waiting;

@@ -1,36 +1,41 @@
-//! The view of the clients' operations: their linearization, or the contradiction.
+//! The *Clients* view, which shows a linearization of the operations or why there isn't one.
 
 use driver::states::Run;
 use driver::{Outcome, Page, Window};
-use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
+use thirtyfour::{By, Key};
 
-/// Shows the operations of a run with some history.
-async fn history(page: &Page) -> WebDriverResult<()> {
+/// Opens a prepared run with five client operations, and switches to the *Clients* view.
+async fn open_clients_view(page: &Page) -> WebDriverResult<()> {
     Run::History.open(page).await?;
     page.press_keys("o").await?;
     page.wait_for_text("Linearizable:").await
 }
 
 #[tokio::test]
-async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard() -> Outcome {
+async fn the_keyboard_can_list_the_operations_and_jump_to_one() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
-            history(page).await?;
-            let bars = page.driver().find(thirtyfour::By::Id("clients-canvas")).await?;
-            let said = bars.attr("aria-label").await?.unwrap_or_default();
-            assert!(said.starts_with("Chart of 5 operations on 4 keys"), "{said}");
+            open_clients_view(page).await?;
+
+            // The chart has a summary for screen readers.
+            let chart = page.driver().find(By::Id("clients-canvas")).await?;
+            let label = chart.attr("aria-label").await?.unwrap_or_default();
+            assert!(label.starts_with("Chart of 5 operations on 4 keys"), "{label}");
+
+            // The control after the chart opens a table of the same operations.
             page.tab_to("group", "Scrollable chart of operations").await?;
             page.press_keys(Key::Tab + "").await?;
             page.press_keys(Key::Enter + "").await?;
             let table = page.text_of("table", "The latest operations").await?;
-            for words in
+            for expected in
                 ["set taste sweet … pending It may never have taken effect.", "set color green"]
             {
-                assert!(table.contains(words), "{words:?} in {table}");
+                assert!(table.contains(expected), "{expected:?} in {table}");
             }
             assert!(table.contains("It's number 2 in the order."), "{table}");
-            // The newest comes first: its button leads to the instant of its request.
+
+            // The first row is the newest operation. Its button jumps to the time of its request.
             let now = page.text_of("timer", "Cluster time").await?;
             page.press_keys(Key::Tab + "").await?;
             page.press_keys(Key::Tab + "").await?;
@@ -46,40 +51,46 @@ async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard(
 }
 
 #[tokio::test]
-async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() -> Outcome {
+async fn non_linearizable_operations_are_listed_and_link_to_their_requests() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
             Run::Unordered.open(page).await?;
             page.click("tab", "Checks").await?;
             page.click("button", "Show client operations").await?;
-            let list = "Contradictory operations on color";
-            for words in [
+
+            // The read returned blue, although green had overwritten it.
+            let list_name = "Contradictory operations on color";
+            for expected in [
                 "set color blue and got a response",
                 "set color green and got a response",
                 "get color and got a response",
             ] {
-                page.wait_for_text_in("list", list, words).await?;
+                page.wait_for_text_in("list", list_name, expected).await?;
             }
-            page.wait_for_text_in("list", list, "later: blue.").await?;
-            let few = page.find("list", list).await?;
-            assert_eq!(few.find_all(thirtyfour::By::Tag("li")).await?.len(), 3);
+            page.wait_for_text_in("list", list_name, "later: blue.").await?;
+            let operations = page.find("list", list_name).await?;
+            assert_eq!(operations.find_all(By::Tag("li")).await?.len(), 3);
             page.wait_for_text(
                 "For color, these 3 operations can't be put in a valid order, no matter what the \
                  others did:",
             )
             .await?;
-            // An item that is hovered in the list is also marked in the request's row.
+
+            // Focusing an operation highlights its row in the *Requests* tab.
             page.click("tab", "Requests").await?;
-            let asked = few.find(thirtyfour::By::Css("li:last-child button")).await?;
-            let at = asked.text().await?;
-            asked.focus().await?;
-            let lit = "return document.querySelector('.journey[data-lit]') !== null";
+            let time_button = operations.find(By::Css("li:last-child button")).await?;
+            let request_time = time_button.text().await?;
+            time_button.focus().await?;
+            let is_highlighted = "return document.querySelector('.journey[data-lit]') !== null";
             page.wait_until("the request is marked", async || {
-                Ok((page.run_js(lit).await? == true).then_some(()))
+                Ok((page.run_js(is_highlighted).await? == true).then_some(()))
             })
             .await?;
+
+            // Jump to when the read was sent. At that point, the history was still linearizable.
             page.press_keys(Key::Enter + "").await?;
-            page.wait_for_text_in("timer", "Cluster time", at.trim_end_matches(" s")).await?;
+            page.wait_for_text_in("timer", "Cluster time", request_time.trim_end_matches(" s"))
+                .await?;
             page.wait_for_text("Linearizable:").await?;
             Ok(())
         })
@@ -90,9 +101,12 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
 async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
+            // Isolate the node after the leader, out of five.
             let follower = page.wait_for_leader_except(&[]).await? % 5 + 1;
             page.submit_palette_command(&format!("partition n{follower}")).await?;
             page.wait_for_text_in("list", "The cluster now", "Split ").await?;
+
+            // It misses a write, so reading from it returns a stale result.
             page.submit_palette_command("set city Oslo").await?;
             page.wait_for_response("set city Oslo", "success").await?;
             page.submit_palette_command(&format!("get city from n{follower} stale")).await?;
@@ -113,8 +127,9 @@ async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome 
         .await
 }
 
-/// The first bar of the first key: a filled spot on the canvas, in pixels of the page.
-const FIRST_BAR: &str = "
+/// Returns the page coordinates of a point in the first key's first bar, by scanning that row of
+/// the canvas for opaque pixels.
+const FIND_FIRST_BAR: &str = "
     const canvas = document.querySelector('#clients-canvas');
     const [box, ratio] = [canvas.getBoundingClientRect(), canvas.width / canvas.clientWidth];
     const middle = 66;
@@ -129,12 +144,12 @@ const FIRST_BAR: &str = "
     return null;";
 
 #[tokio::test]
-async fn bars_are_pointed_at_where_they_are_drawn_also_after_clients_have_done_nothing_for_long()
--> Outcome {
+async fn hovering_over_a_bar_describes_it_even_after_a_long_idle_period() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
-            history(page).await?;
-            // At this speed each number of the clock is a second or more without requests.
+            open_clients_view(page).await?;
+
+            // Speed up, and let the cluster run without requests until its clock passes 10 s.
             page.click("button", "Play").await?;
             page.press_keys("+++++++").await?;
             page.wait_until("ten seconds of cluster time", async || {
@@ -145,7 +160,9 @@ async fn bars_are_pointed_at_where_they_are_drawn_also_after_clients_have_done_n
             .await?;
             page.click("button", "Pause").await?;
             page.find("button", "Play").await?;
-            let bar: Option<(f64, f64)> = serde_json::from_value(page.run_js(FIRST_BAR).await?)?;
+
+            let bar: Option<(f64, f64)> =
+                serde_json::from_value(page.run_js(FIND_FIRST_BAR).await?)?;
             page.move_mouse_to(bar.expect("a bar that is filled")).await?;
             page.wait_for_text("set color blue and got a response").await?;
             Ok(())

@@ -1,19 +1,20 @@
-//! Faults by hand: a message is opened and dropped, a link is cut in one direction, a line
-//! partitions the cluster, by mouse, touch and keyboard; and the dial for random faults.
+//! Injecting faults into messages, links, and the whole network by mouse, touch, and keyboard.
 
 use driver::{Outcome, Page, Window};
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// Paused at the beginning.
+/// A five-node cluster, paused at time zero.
 const PAUSED: &str = "?seed=42&paused";
 
 #[tokio::test]
-async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
+async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            first_messages(page).await?;
+            step_until_messages_are_in_flight(page).await?;
+
+            // Open the second message in the list with the keyboard.
             page.press_keys("m").await?;
             page.find("dialog", "Messages in flight").await?;
             page.wait_until("the focus on the first message", async || {
@@ -23,19 +24,23 @@ async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
             .await?;
             page.press_keys(Key::Down + "").await?;
             page.press_keys(Key::Enter + "").await?;
-            let card = opened_message(page).await?;
-            page.wait_for_text_in("dialog", &card, "PreVote").await?;
+            let dialog = wait_for_message_dialog(page).await?;
+            page.wait_for_text_in("dialog", &dialog, "PreVote").await?;
+
             page.click("summary", "Fields").await?;
-            page.wait_for_text_in("dialog", &card, "last_log_index none").await?;
-            let arrives = arrival(page, &card).await?;
+            page.wait_for_text_in("dialog", &dialog, "last_log_index none").await?;
+
+            // *Delay* postpones its arrival by 50 ms.
+            let original_ms = arrival_time_ms(page, &dialog).await?;
             page.click("button", "Delay").await?;
             page.wait_until("a later arrival", async || {
-                Ok((arrival(page, &card).await? == arrives + 50).then_some(()))
+                Ok((arrival_time_ms(page, &dialog).await? == original_ms + 50).then_some(()))
             })
             .await?;
+
             page.click("button", "Drop").await?;
             page.wait_for_text("is no longer in flight.").await?;
-            assert_eq!(page.find_all("dialog", &card).await?.len(), 0, "the card closes");
+            assert_eq!(page.find_all("dialog", &dialog).await?.len(), 0, "the dialog closes");
             page.wait_for_text("dropped manually").await?;
             Ok(())
         })
@@ -43,24 +48,26 @@ async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_click_opens_the_message_drawn_there() -> Outcome {
+async fn clicking_a_moving_message_opens_it_and_pauses_playback() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=2&speed=50", async |page| {
             page.fast_forward(page.wait_for_leader_except(&[])).await?;
-            // Halfway between two nodes while the cluster plays, until a message passes.
-            let at = page.midpoint_between_cards(1, 2).await?;
+
+            // Keep clicking halfway between the two nodes until a message passes by.
+            let midpoint = page.midpoint_between_cards(1, 2).await?;
             page.wait_until("a message under the pointer", async || {
-                page.send_mouse_event("mousePressed", at).await?;
-                page.send_mouse_event("mouseReleased", at).await?;
-                let opened = page.run_js(OPENED).await?;
+                click_at(page, midpoint).await?;
+                let opened = page.run_js(OPEN_DIALOG_NAME).await?;
                 Ok(opened.as_str().is_some_and(|name| name.starts_with("Message m")).then_some(()))
             })
             .await?;
+
             page.find("button", "Play").await?;
             page.wait_for_text("Paused to give you time to read.").await?;
+
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("a closed card", async || {
-                Ok(page.run_js(OPENED).await?.is_null().then_some(()))
+            page.wait_until("a closed dialog", async || {
+                Ok(page.run_js(OPEN_DIALOG_NAME).await?.is_null().then_some(()))
             })
             .await?;
             Ok(())
@@ -69,26 +76,28 @@ async fn a_click_opens_the_message_drawn_there() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
+async fn a_link_can_be_cut_made_lossy_and_restored() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            let at = page.midpoint_between_cards(1, 2).await?;
-            page.send_mouse_event("mousePressed", at).await?;
-            page.send_mouse_event("mouseReleased", at).await?;
+            click_at(page, page.midpoint_between_cards(1, 2).await?).await?;
             page.find("dialog", "Link between n1 and n2").await?;
+
+            // Cutting one direction leaves the other alone.
             page.click("button", "Cut n1 → n2").await?;
             page.find("button", "Restore n1 → n2").await?;
             page.find("button", "Cut n2 → n1").await?;
             page.click("button", "Restore n1 → n2").await?;
             page.find("button", "Cut n1 → n2").await?;
+
+            // Add some message loss.
             page.find("slider", "Loss n2 → n1").await?.send_keys(Key::Right + "").await?;
             page.wait_until("a lossy link", async || {
-                Ok((way(page).await? == "lossy").then_some(()))
+                Ok((modified_link_style(page).await? == "lossy").then_some(()))
             })
             .await?;
             page.press_keys(Key::Escape + "").await?;
 
-            // The same by keyboard, from a node's card.
+            // Reopen the link with the keyboard, from n2's card, and reset it.
             page.tab_to("button", "Actions for n2").await?;
             page.press_keys(Key::Enter + "").await?;
             page.tab_to("button", "Network links…").await?;
@@ -104,9 +113,11 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
             page.tab_to("button", "Back to normal").await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_until("a normal link", async || {
-                Ok(way(page).await?.is_empty().then_some(()))
+                Ok(modified_link_style(page).await?.is_empty().then_some(()))
             })
             .await?;
+
+            // Cut and restore both directions at once.
             page.click("button", "Cut both ways").await?;
             page.find("button", "Restore n1 → n2").await?;
             page.click("button", "Restore both ways").await?;
@@ -117,21 +128,24 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Outcome {
+async fn dragging_a_line_partitions_the_cluster_unless_it_misses_or_is_canceled() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            let stage = page.bounds_of("main", "Cluster view").await?;
-            let (left, right) = (stage.x + 20.0, stage.x + stage.width - 20.0);
-            // Below n1, above the others.
+            let view = page.bounds_of("main", "Cluster view").await?;
+            let left = view.x + 20.0;
+            let right = view.x + view.width - 20.0;
+
+            // A line just below n1 separates it from the other four.
             let below = page.card_center(1).await?.1 + 90.0;
             page.drag([(left, below), (left + 200.0, below), (right, below)]).await?;
             page.wait_for_text_in("group", "n1", "side").await?;
             page.wait_for_text_in("list", "The cluster now", "Split 1 | 4").await?;
             page.click("button", "Heal").await?;
-            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(())))
+            page.wait_until("no sides", async || Ok((!shows_partition(page).await?).then_some(())))
                 .await?;
 
-            let top = stage.y + 4.0;
+            // A line above all the cards separates nothing.
+            let top = view.y + 4.0;
             page.drag([(left, top), (left + 200.0, top), (right, top)]).await?;
             page.wait_for_text("That line doesn't split the network").await?;
 
@@ -140,30 +154,32 @@ async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Ou
             page.send_mouse_event("mouseMoved", (right, below)).await?;
             page.wait_for_text_in("group", "n1", "side").await?;
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(())))
+            page.wait_until("no sides", async || Ok((!shows_partition(page).await?).then_some(())))
                 .await?;
             page.send_mouse_event("mouseReleased", (right, below)).await?;
-            assert!(!is_parted(page).await?, "what was taken back is not done");
+            assert!(
+                !shows_partition(page).await?,
+                "a canceled line must not partition the cluster"
+            );
             Ok(())
         })
         .await
 }
 
-/// On a projector the page is drawn larger, and pointer positions must still be right.
+/// Projector mode scales the app up, so pointer positions have to be scaled too.
 #[tokio::test]
 async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster() -> Outcome {
     Window::LAPTOP
         .open(&format!("{PAUSED}&projector"), async |page| {
-            let at = page.midpoint_between_cards(1, 2).await?;
-            page.send_mouse_event("mousePressed", at).await?;
-            page.send_mouse_event("mouseReleased", at).await?;
+            click_at(page, page.midpoint_between_cards(1, 2).await?).await?;
             page.find("dialog", "Link between n1 and n2").await?;
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Link between n1 and n2").await?;
 
-            // Through the middle of the stage: the two lower cards are on one side.
-            let stage = page.bounds_of("main", "Cluster view").await?;
-            let (left, right) = (stage.x + 20.0, stage.x + stage.width - 20.0);
+            // A line between n2 and n3 separates the two lowest cards from the rest.
+            let view = page.bounds_of("main", "Cluster view").await?;
+            let left = view.x + 20.0;
+            let right = view.x + view.width - 20.0;
             let between = (page.card_center(2).await?.1 + page.card_center(3).await?.1) / 2.0;
             page.drag([(left, between), (left + 200.0, between), (right, between)]).await?;
             page.wait_for_text_in("list", "The cluster now", "Split").await?;
@@ -177,26 +193,30 @@ async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster()
 }
 
 #[tokio::test]
-async fn a_finger_draws_the_line_on_a_phone() -> Outcome {
+async fn a_swipe_partitions_the_cluster_without_scrolling_the_page() -> Outcome {
     Window { width: 390, height: 844, ..Window::LAPTOP }
         .open(&format!("{PAUSED}&mode=watch"), async |page| {
             page.enable_touch().await?;
-            let stage = page.bounds_of("main", "Cluster view").await?;
+            let view = page.bounds_of("main", "Cluster view").await?;
             let (x, y) = page.card_center(1).await?;
-            // A third of the way down to the next cards: a touch near a card would select the card.
+
+            // Swipe across the view between n1 and the next row of cards. A touch too close to a
+            // card would select it.
             let below = y + (page.card_center(5).await?.1 - y) * 0.3;
-            page.send_touch_event("touchStart", Some((stage.x + 8.0, below))).await?;
+            page.send_touch_event("touchStart", Some((view.x + 8.0, below))).await?;
             for step in 1..=8 {
-                let at = stage.x + 8.0 + f64::from(step) * (stage.width - 16.0) / 8.0;
+                let at = view.x + 8.0 + f64::from(step) * (view.width - 16.0) / 8.0;
                 page.send_touch_event("touchMove", Some((at, below))).await?;
             }
             page.wait_until("the sides of the line", async || {
-                Ok(is_parted(page).await?.then_some(()))
+                Ok(shows_partition(page).await?.then_some(()))
             })
             .await?;
+
+            // Lifting the finger applies the partition.
             page.send_touch_event("touchEnd", None).await?;
             page.wait_for_text_in("list", "The cluster now", "1 | 4").await?;
-            assert!(is_parted(page).await?, "n1 at {x},{y} is parted from the others");
+            assert!(shows_partition(page).await?, "n1 at {x},{y} is partitioned from the others");
             let scrolled = page.run_js("return [scrollX, scrollY]").await?;
             assert_eq!(scrolled, json!([0, 0]), "the page stays where it is");
             Ok(())
@@ -205,15 +225,18 @@ async fn a_finger_draws_the_line_on_a_phone() -> Outcome {
 }
 
 #[tokio::test]
-async fn chaos_breaks_things_and_all_can_be_mended() -> Outcome {
+async fn the_chaos_slider_injects_faults_and_restore_all_clears_them() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=2000", async |page| {
+            // Turn chaos all the way up, and wait for a fault.
             page.find("slider", "Chaos").await?.send_keys(Key::End + "").await?;
             page.wait_for_text_in("list", "The cluster now", "Chaos 100 %").await?;
             page.wait_until("something broken", async || {
                 Ok(page.find("button", "Restore all").await?.is_enabled().await?.then_some(()))
             })
             .await?;
+
+            // Turn it off again.
             page.click("button", "Pause").await?;
             page.find("slider", "Chaos").await?.send_keys(Key::Home + "").await?;
             page.wait_until("no chip", async || {
@@ -221,30 +244,34 @@ async fn chaos_breaks_things_and_all_can_be_mended() -> Outcome {
                 Ok((!chips.contains("Chaos")).then_some(()))
             })
             .await?;
-            let mend = page.find("button", "Restore all").await?;
-            if mend.is_enabled().await? {
-                page.click_element(&mend).await?;
+
+            // The button is disabled if the faults have already ended on their own.
+            let restore_all = page.find("button", "Restore all").await?;
+            if restore_all.is_enabled().await? {
+                page.click_element(&restore_all).await?;
             }
             page.wait_until("nothing broken", async || {
                 Ok((!page.find("button", "Restore all").await?.is_enabled().await?).then_some(()))
             })
             .await?;
             page.wait_for_text_in("list", "The cluster now", "of 5").await?;
-            assert!(!is_parted(page).await?);
+            assert!(!shows_partition(page).await?);
             Ok(())
         })
         .await
 }
 
 #[tokio::test]
-async fn a_range_is_one_slider_with_two_thumbs() -> Outcome {
+async fn the_latency_range_is_one_slider_with_two_thumbs() -> Outcome {
     let story = async |page: &Page| {
+        // Both thumbs share a track.
         let track = page.bounds_of("slider", "Latency, minimum").await?;
         let other_track = page.bounds_of("slider", "Latency, maximum").await?;
         assert_eq!(
             (track.x, track.y, track.width),
             (other_track.x, other_track.y, other_track.width)
         );
+
         let y = track.y + track.height / 2.0;
         let left_end = (track.x + 2.0, y);
         let right_end = (track.x + track.width - 2.0, y);
@@ -266,27 +293,35 @@ async fn a_range_is_one_slider_with_two_thumbs() -> Outcome {
     Window::LAPTOP.open(PAUSED, story).await
 }
 
-/// The name of the dialog that is open on the stage.
-const OPENED: &str = "return document.querySelector('.stage [role=dialog]')?.ariaLabel ?? null";
+async fn click_at(page: &Page, point: (f64, f64)) -> WebDriverResult<()> {
+    page.send_mouse_event("mousePressed", point).await?;
+    page.send_mouse_event("mouseReleased", point).await?;
+    Ok(())
+}
 
-async fn opened_message(page: &Page) -> WebDriverResult<String> {
+/// Returns the name of the dialog that's open in the cluster view, or null.
+const OPEN_DIALOG_NAME: &str =
+    "return document.querySelector('.stage [role=dialog]')?.ariaLabel ?? null";
+
+/// Waits for a message's dialog to open, and returns its name.
+async fn wait_for_message_dialog(page: &Page) -> WebDriverResult<String> {
     page.wait_until("the card of a message", async || {
-        let name = page.run_js(OPENED).await?;
+        let name = page.run_js(OPEN_DIALOG_NAME).await?;
         Ok(name.as_str().filter(|name| name.starts_with("Message m")).map(str::to_owned))
     })
     .await
 }
 
-/// The drawn state of the link that has its own settings.
-async fn way(page: &Page) -> WebDriverResult<String> {
-    let ask = "const line = document.querySelector('.links line[stroke*=link-odd]');
+/// Returns how the link with custom settings is drawn: "slow", "lossy", or "other". Returns an
+/// empty string if all links are normal.
+async fn modified_link_style(page: &Page) -> WebDriverResult<String> {
+    let script = "const line = document.querySelector('.links line[stroke*=link-odd]');
         const states = { '14 6': 'slow', '3.5 5': 'lossy' };
         return line ? states[line.getAttribute('stroke-dasharray')] ?? 'other' : ''";
-    Ok(page.run_js(ask).await?.as_str().unwrap_or_default().to_owned())
+    Ok(page.run_js(script).await?.as_str().unwrap_or_default().to_owned())
 }
 
-/// Steps until the first messages are in flight.
-async fn first_messages(page: &Page) -> WebDriverResult<()> {
+async fn step_until_messages_are_in_flight(page: &Page) -> WebDriverResult<()> {
     page.wait_until("a message in flight", async || {
         page.press_keys(".").await?;
         page.press_keys("m").await?;
@@ -297,9 +332,9 @@ async fn first_messages(page: &Page) -> WebDriverResult<()> {
     .await
 }
 
-/// When a message arrives, in milliseconds: `arrives at 0.215 s`.
-async fn arrival(page: &Page, card: &str) -> WebDriverResult<u64> {
-    let text = page.text_of("dialog", card).await?;
+/// Reads the arrival time from a message's dialog. For `arrives at 0.215 s`, it returns 215.
+async fn arrival_time_ms(page: &Page, dialog: &str) -> WebDriverResult<u64> {
+    let text = page.text_of("dialog", dialog).await?;
     let time = text.split_once("arrives at ").map(|(_, rest)| rest);
     let digits: Option<String> = time
         .and_then(|rest| rest.split(' ').next())
@@ -308,6 +343,6 @@ async fn arrival(page: &Page, card: &str) -> WebDriverResult<u64> {
 }
 
 /// Whether any card says on which side of a partition it is.
-async fn is_parted(page: &Page) -> WebDriverResult<bool> {
+async fn shows_partition(page: &Page) -> WebDriverResult<bool> {
     Ok(page.run_js("return document.querySelector('.card[data-side]') !== null").await? == true)
 }

@@ -37,7 +37,7 @@ const WATCH_CANVAS: &str = "
         stroke.apply(context, path);
     };";
 
-async fn slow_down_processor(page: &Page, rate: u32) -> WebDriverResult<Value> {
+async fn set_cpu_slowdown(page: &Page, rate: u32) -> WebDriverResult<Value> {
     page.driver().cdp().send_raw("Emulation.setCPUThrottlingRate", json!({ "rate": rate })).await
 }
 
@@ -51,19 +51,23 @@ async fn on_a_slow_device_the_cards_keep_up_with_the_messages() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=50&paused", async |page| {
             page.run_js(WATCH_CANVAS).await?;
-            slow_down_processor(page, 6).await?;
+            set_cpu_slowdown(page, 6).await?;
 
+            // Watch two elections.
             page.click("button", "Play").await?;
             let first_leader = page.wait_for_leader_except(&[]).await?;
             wait_for_new_pulse(page).await?;
             page.click_node_button(first_leader, "Kill").await?;
             page.wait_for_leader_except(&[first_leader]).await?;
             wait_for_new_pulse(page).await?;
-            slow_down_processor(page, 1).await?;
+            set_cpu_slowdown(page, 1).await?;
 
+            // Each term was already on a card when its first message was drawn.
             let terms = page.run_js("return Object.values(seen.terms)").await?;
             let terms = terms.as_array().expect("a list");
             assert!(terms.len() >= 2 && terms.iter().all(|shown| shown == true), "{terms:?}");
+
+            // Only cards that showed a leader pulsed.
             assert_eq!(page.run_js("return [...new Set(seen.pulses)]").await?, json!(["leader"]));
             Ok(())
         })
@@ -77,8 +81,10 @@ async fn with_reduced_motion_the_leader_does_not_pulse() -> Outcome {
             page.run_js(WATCH_CANVAS).await?;
             wait_for_new_pulse(page).await?;
 
-            page.emulate_media(ColorScheme::Light, true).await?;
+            let reduces_motion = true;
+            page.emulate_media(ColorScheme::Light, reduces_motion).await?;
 
+            // Four heartbeat intervals take 0.2 s of cluster time.
             let has_been_quiet = "() => {
                 const now = parseFloat(document.getElementById('clock').textContent);
                 if (seen.pulses.splice(0).length > 0) seen.lastPulseAt = now;

@@ -1,5 +1,4 @@
-//! The laboratory: a rule is switched off, and the page finds a run that breaks a property without
-//! it.
+//! The *Rules* view, where you turn off one of Raft's rules and search for a counterexample.
 
 use driver::stories::{self, SEARCH_STALL_TIMEOUT, read_share_dialog};
 use driver::{Outcome, Page, Site, Window};
@@ -8,14 +7,14 @@ use kvorum_search::{Effort, Search, Size, shrink};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// The header's sentence about what broke.
-async fn broken(page: &Page) -> WebDriverResult<String> {
-    let said = page.text_of("list", "The cluster now").await?;
-    Ok(said.split('✕').nth(1).unwrap_or_default().trim().to_owned())
+/// Returns the header's description of the violation, which follows the ✕.
+async fn violation_in_header(page: &Page) -> WebDriverResult<String> {
+    let header = page.text_of("list", "The cluster now").await?;
+    Ok(header.split('✕').nth(1).unwrap_or_default().trim().to_owned())
 }
 
-/// The size of a seed's run until it breaks, as the form searches for it.
-fn size_without(rule: Rule, seed: u64) -> Option<Size> {
+/// Repeats the app's search for one seed natively, and returns the size of the failing run.
+fn native_size_before_shrinking(rule: Rule, seed: u64) -> Option<Size> {
     let search = Search { most_nodes: 5, aimed_at: vec![rule], ..Search::for_rule(rule) };
     let (_, recording) = search.record(seed);
     shrink(&recording, search.wanted?, Effort(0), |_| {}).map(|small| small.before)
@@ -39,7 +38,7 @@ async fn is_in_view(page: &Page, selector: &str) -> WebDriverResult<bool> {
 }
 
 #[tokio::test]
-async fn a_short_window_shows_the_rules_without_scrolling() -> Outcome {
+async fn a_short_window_shows_the_first_four_rules_without_scrolling() -> Outcome {
     let story = async |page: &Page| {
         page.resize(1366, 650).await?;
         page.switch_view("Rules").await?;
@@ -84,7 +83,7 @@ async fn see_it_break_plays_the_rules_counterexample() -> Outcome {
 }
 
 #[tokio::test]
-async fn an_invalid_seed_opens_the_search_options_again() -> Outcome {
+async fn an_invalid_seed_reopens_the_search_options() -> Outcome {
     let story = async |page: &Page| {
         page.switch_view("Rules").await?;
         page.click("button", "Search options").await?;
@@ -102,27 +101,32 @@ async fn an_invalid_seed_opens_the_search_options_again() -> Outcome {
 }
 
 #[tokio::test]
-async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links_to_it() -> Outcome
-{
+async fn a_counterexample_matches_the_native_search_and_can_be_shared() -> Outcome {
     let site = Site::start().await;
     let mut link = String::new();
-    let mut seen = (String::new(), String::new());
+    let mut violation = String::new();
+    let mut digest = String::new();
+
     Window::LAPTOP
         .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
+            // Search without the election restriction.
             page.open_with_rule_toggled(Rule::ElectionRestriction).await?;
             page.click("button", "Search options").await?;
             page.wait_for_text("Without election-restriction, Kvorum injects random faults")
                 .await?;
             page.fill("From seed", "1410").await?;
-            let found = page.run_search(SEARCH_STALL_TIMEOUT).await?.expect("a find");
-            // Any worker may win, but a seed's run is the same everywhere.
+            let found = page.run_search(SEARCH_STALL_TIMEOUT).await?.expect("a counterexample");
+
+            // Any worker may finish first, so the seed varies. But a given seed's run is the same
+            // everywhere.
             assert!((1_410..21_410).contains(&found.seed), "{found}");
             assert_eq!(found.property, "leader-completeness");
             assert_eq!(
                 Some(found.original_size),
-                size_without(Rule::ElectionRestriction, found.seed)
+                native_size_before_shrinking(Rule::ElectionRestriction, found.seed)
             );
 
+            // Playback pauses at the violation.
             page.click("button", "Watch it").await?;
             page.fast_forward(page.wait_for_text_in(
                 "list",
@@ -132,26 +136,29 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
             .await?;
             page.find("button", "Play").await?;
             page.wait_for_text_in("list", "The cluster now", "election-restriction off").await?;
-            let broken = broken(page).await?;
-            let (copied, digest, _) = read_share_dialog(page).await?;
-            (link, seen) = (copied, (broken, digest));
+
+            violation = violation_in_header(page).await?;
+            (link, digest, _) = read_share_dialog(page).await?;
             Ok(())
         })
         .await?;
+
+    // The link shows the same violation in a second window.
     Window::LAPTOP
         .open_at(&link, async |page| {
             page.wait_for_text_in("list", "The cluster now", "leader-completeness: ").await?;
-            let (_, digest, _) = read_share_dialog(page).await?;
-            assert_eq!((broken(page).await?, digest), seen);
+            let (_, reopened_digest, _) = read_share_dialog(page).await?;
+            assert_eq!(violation_in_header(page).await?, violation);
+            assert_eq!(reopened_digest, digest);
             Ok(())
         })
         .await
 }
 
-/// The page's workers search like the CLI, which `tests/library/swarm.rs` tests without each rule.
-/// `cargo xtask bench` does the same in the page.
+/// One rule is enough here, because the app's workers run the same search as the `kvorum` command,
+/// which the library tests try with every rule.
 #[tokio::test]
-async fn what_is_found_without_a_rule_is_small_and_stops_where_it_breaks() -> Outcome {
+async fn a_counterexample_is_shrunk_and_pauses_at_its_violation() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             stories::check_search_with_rule_toggled(page, Rule::SessionsInSnapshots).await
@@ -160,7 +167,7 @@ async fn what_is_found_without_a_rule_is_small_and_stops_where_it_breaks() -> Ou
 }
 
 #[tokio::test]
-async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> Outcome {
+async fn a_search_that_finds_nothing_stops_at_its_limit_and_claims_no_proof() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.switch_view("Rules").await?;
@@ -168,34 +175,41 @@ async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> 
             page.wait_for_text("With all of Raft's rules on").await?;
             page.select_option("Maximum runs", "100").await?;
             page.select_option("Maximum nodes", "3").await?;
+
             page.click("button", "Find a failure").await?;
-            let said = page
+
+            let result = page
                 .wait_for_search_text(&["No violations found in 100 runs."], SEARCH_STALL_TIMEOUT)
                 .await?;
-            assert!(said.contains("That doesn't prove the rules are safe"), "{said}");
+            assert!(result.contains("That doesn't prove the rules are safe"), "{result}");
             Ok(())
         })
         .await
 }
 
 #[tokio::test]
-async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome {
+async fn a_search_runs_in_the_background_and_can_be_stopped() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
-            // A key before the page is mounted would be lost.
+            // Wait for the app to mount, because an earlier keystroke would be lost.
             page.find("button", "Pause").await?;
             page.press_keys("x").await?;
+
+            // Start a search that's too long to finish.
             page.click("button", "Search options").await?;
             page.select_option("Maximum runs", "1,000,000").await?;
             page.click("button", "Find a failure").await?;
             page.find("button", "Stop").await?;
             page.wait_for_search_text(&["runs per second"], SEARCH_STALL_TIMEOUT).await?;
+
+            // The cluster keeps running meanwhile.
             let before = page.text_of("timer", "Cluster time").await?;
             page.wait_until("time that passes", async || {
                 let now = page.text_of("timer", "Cluster time").await?;
                 Ok((now != before).then_some(()))
             })
             .await?;
+
             page.click("button", "Stop").await?;
             page.wait_for_search_text(&["Stopped after"], SEARCH_STALL_TIMEOUT).await?;
             page.find("button", "Find a failure").await?;
@@ -204,11 +218,11 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
         .await
 }
 
-/// Switches a rule, starts a search and watches the finding, all by Tab, Enter, Space and letters.
 #[tokio::test]
-async fn the_laboratory_needs_no_mouse() -> Outcome {
+async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
+            // Turn off a rule.
             page.find("button", "Play").await?;
             page.press_keys("x").await?;
             page.wait_for_focus("group", "Laboratory").await?;
@@ -217,7 +231,7 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.wait_for_text_in("list", "The cluster now", "step-down off").await?;
             page.wait_for_focus("switch", "step-down").await?;
 
-            // Back to the form, and through all of it.
+            // Go back to the top and fill in every option, with "x" as an invalid seed.
             page.press_keys("x").await?;
             page.wait_for_focus("group", "Laboratory").await?;
             page.tab_to("button", "Search options").await?;
@@ -231,37 +245,29 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.tab_to("textbox", "From seed").await?;
             page.press_with_control("a").await?;
             page.press_keys("x").await?;
-            page.tab_to("summary", "Faults: 13 of 16 kinds").await?;
-            page.press_keys(Key::Enter + "").await?;
-            page.tab_to("checkbox", "membership nodes are added and removed").await?;
-            page.press_keys(" ").await?;
-            page.wait_for_text("Faults: 12 of 16 kinds").await?;
-            // The kinds of faults that are off by default.
-            page.wait_for_text("The disk, ask, and demote faults are off by default.").await?;
-            for newer in [
-                "disk a disk fills up or fails, which stops its node",
-                "ask named clients send requests, even to followers",
-                "demote voters are demoted and learners are promoted",
-            ] {
-                page.tab_to("checkbox", newer).await?;
-                page.press_keys(" ").await?;
-            }
-            page.wait_for_text("Faults: 15 of 16 kinds").await?;
+            toggle_fault_kinds_by_keyboard(page).await?;
+
+            // The seed is rejected, and the focus stays on the button.
             tab_back_to(page, "button", "Find a failure").await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_for_text("The seed must be a whole number, such as 0.").await?;
             page.wait_for_focus("button", "Find a failure").await?;
+
+            // Correct the seed and search again.
             page.tab_to("textbox", "From seed").await?;
             page.press_keys("0").await?;
             tab_back_to(page, "button", "Find a failure").await?;
             page.press_keys(Key::Enter + "").await?;
 
-            let found = page.wait_for_search_report(SEARCH_STALL_TIMEOUT).await?.expect("a find");
+            let found =
+                page.wait_for_search_report(SEARCH_STALL_TIMEOUT).await?.expect("a counterexample");
             assert_eq!(
                 (found.property.as_str(), found.original_size.nodes),
                 ("election-safety", 3)
             );
             page.wait_for_focus("button", "Find a failure").await?;
+
+            // Watch the counterexample at a higher speed, until it pauses at the violation.
             page.tab_to("button", "Watch it").await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_for_focus("main", "Cluster view").await?;
@@ -271,4 +277,25 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             Ok(())
         })
         .await
+}
+
+/// Turns off one kind of fault, and turns on the three that are off by default.
+async fn toggle_fault_kinds_by_keyboard(page: &Page) -> Outcome {
+    page.tab_to("summary", "Faults: 13 of 16 kinds").await?;
+    page.press_keys(Key::Enter + "").await?;
+    page.tab_to("checkbox", "membership nodes are added and removed").await?;
+    page.press_keys(" ").await?;
+    page.wait_for_text("Faults: 12 of 16 kinds").await?;
+
+    page.wait_for_text("The disk, ask, and demote faults are off by default.").await?;
+    for fault in [
+        "disk a disk fills up or fails, which stops its node",
+        "ask named clients send requests, even to followers",
+        "demote voters are demoted and learners are promoted",
+    ] {
+        page.tab_to("checkbox", fault).await?;
+        page.press_keys(" ").await?;
+    }
+    page.wait_for_text("Faults: 15 of 16 kinds").await?;
+    Ok(())
 }

@@ -1,9 +1,9 @@
 //! Actions on a cluster: requests, faults and searches.
 
+mod checks;
 mod clients;
 mod demonstrations;
 mod faults;
 mod heartbeats;
 mod journey;
 mod laboratory;
-pub(crate) mod verdicts;

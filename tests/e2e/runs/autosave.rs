@@ -1,5 +1,5 @@
-//! Saving of runs: when the page is closed at once, when another run is started during an opening,
-//! and in two tabs with the same run.
+//! Autosave keeps every action, even if you leave right away, interrupt a run that is opening, or
+//! use two tabs.
 
 use driver::{Outcome, Page, Window};
 use kvorum_playground::{Archive, ArchivedBranch, Input, Playground};
@@ -7,17 +7,17 @@ use serde_json::{Value, json};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
-/// Paused at the beginning.
+/// A five-node cluster with seed 42, paused at time zero.
 const PAUSED: &str = "?seed=42&paused";
 
-/// Keeps every write from being committed, so that the end of the page aborts it.
+/// Keeps every write from committing, so that unloading the page aborts it.
 const STALL_WRITES: &str = "IDBTransaction.prototype.commit = function () {
     const stall = () => { this.objectStore('runs').count().onsuccess = stall; };
     stall();
     window.isWriting = true;
 }";
 
-/// Closes the connection before its next transaction, as iOS does with a page in the background.
+/// Closes the connection before its next transaction, as iOS callback with a page in the background.
 const LOSE_CONNECTION: &str = "const begin = IDBDatabase.prototype.transaction;
     IDBDatabase.prototype.transaction = function (stores, mode) {
         if (mode === 'readwrite') {
@@ -28,37 +28,59 @@ const LOSE_CONNECTION: &str = "const begin = IDBDatabase.prototype.transaction;
         return begin.call(this, stores, mode);
     }";
 
+/// Summarizes a run in the browser's storage. Write one as `seed(42).with_actions(1)`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct SavedRun {
+    seed: u64,
+    actions: usize,
+}
+
+impl SavedRun {
+    fn with_actions(self, actions: usize) -> Self {
+        Self { actions, ..self }
+    }
+}
+
+fn seed(seed: u64) -> SavedRun {
+    SavedRun { seed, actions: 0 }
+}
+
 #[tokio::test]
-async fn a_lost_connection_is_opened_again() -> Outcome {
+async fn autosave_reconnects_after_losing_its_database_connection() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(2, "Kill").await?;
-            are_kept(page, &[(42, 1)]).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
+
             page.run_js(LOSE_CONNECTION).await?;
             page.click_node_button(3, "Kill").await?;
-            // A look at the storage before the page saves would lose the test's own connection.
+
+            // Don't read the storage until the app has tried to save, or the test's own connection
+            // would be the one that's closed.
             page.wait_for_js("a lost connection", "() => window.isConnectionLost", &[]).await?;
-            are_kept(page, &[(42, 2)]).await
+            wait_for_saved_runs(page, &[seed(42).with_actions(2)]).await
         })
         .await
 }
 
 #[tokio::test]
-async fn an_action_just_before_a_reload_is_kept() -> Outcome {
+async fn an_action_just_before_a_reload_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.find("button", "Kill n2").await?;
+
+            // Alternately kill and restart n2, reloading right after each click.
             for round in 1..=sweep::size(3, 9) {
                 let verb = if round % 2 == 1 { "Kill" } else { "Restart" };
                 page.click_node_button(2, verb).await?;
                 page.reload().await?;
-                // The cluster that is shown until the run has opened has a button that kills n2
-                // too.
+
+                // Wait for the saved run, because the placeholder cluster also has a *Kill n2*
+                // button.
                 page.wait_for_text("n2 is killed").await?;
-                let now = if round % 2 == 1 { "Restart" } else { "Kill" };
-                page.find("button", &format!("{now} n2")).await?;
-                let (_, actions) = only_run(page).await?;
-                assert_eq!(actions, round, "in one entry");
+                let next_verb = if round % 2 == 1 { "Restart" } else { "Kill" };
+                page.find("button", &format!("{next_verb} n2")).await?;
+                assert_eq!(only_saved_run(page).await?.actions, round);
             }
             Ok(())
         })
@@ -66,29 +88,33 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
 }
 
 #[tokio::test]
-async fn an_action_whose_write_is_in_progress_at_a_reload_is_kept() -> Outcome {
+async fn an_action_survives_a_reload_that_aborts_its_write() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(2, "Kill").await?;
-            are_kept(page, &[(42, 1)]).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
+
+            // Reload while the second action is being written.
             page.run_js(STALL_WRITES).await?;
             page.click_node_button(3, "Kill").await?;
             page.wait_for_js("a write", "() => window.isWriting", &[]).await?;
             page.reload().await?;
+
             page.find("button", "Restart n3").await?;
-            are_kept(page, &[(42, 2)]).await
+            wait_for_saved_runs(page, &[seed(42).with_actions(2)]).await
         })
         .await
 }
 
 #[tokio::test]
-async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
+async fn an_action_just_before_leaving_the_page_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             for node in [2, 3] {
                 page.click_node_button(node, "Kill").await?;
                 page.open_blank_page().await?;
                 page.go_back().await?;
+
                 page.find("button", &format!("Restart n{node}")).await?;
             }
             Ok(())
@@ -96,34 +122,39 @@ async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
         .await
 }
 
-/// The backup in session storage is lost with the tab.
+/// Closing a tab discards the backup in session storage, so the action has to reach IndexedDB.
 #[tokio::test]
-async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome {
+async fn an_action_just_before_closing_the_tab_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
+            // Open a spare tab, so that the browser stays open.
             let first = page.driver().window().await?;
             page.driver().new_tab().await?;
             page.switch_to_tab(first).await?;
+
             page.click_node_button(2, "Kill").await?;
             page.driver().close_window().await?;
+
+            // The spare tab finds the run.
             let other = page.driver().windows().await?.remove(0);
             page.switch_to_tab(other).await?;
             page.open_app("?seed=9&paused").await?;
             page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
-            assert_eq!(only_run(page).await?, (42, 1));
+            assert_eq!(only_saved_run(page).await?, seed(42).with_actions(1));
             Ok(())
         })
         .await
 }
 
 #[tokio::test]
-async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
+async fn a_run_is_saved_when_a_new_cluster_replaces_it_right_away() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(2, "Kill").await?;
             page.submit_console_command("cluster 3 seed 9").await?;
             page.wait_until_gone("group", "n4").await?;
+
             page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             Ok(())
@@ -131,132 +162,178 @@ async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
         .await
 }
 
-/// A run that is being opened stays stored, whatever is done meanwhile.
 #[tokio::test]
-async fn nothing_done_during_an_opening_replaces_the_stored_run() -> Outcome {
+async fn interrupting_a_run_while_it_opens_does_not_overwrite_it() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            two_runs(page).await?;
+            create_two_saved_runs(page).await?;
 
-            // A new cluster.
-            open_and_hold(page, "5 nodes, seed 42").await?;
-            new_cluster(page, "8").await?;
-            give_up(page).await?;
+            // Interrupt it by creating a cluster. The next action goes to the new run.
+            start_opening_and_stall(page, "5 nodes, seed 42").await?;
+            create_three_node_cluster(page, "8").await?;
+            cancel_opening(page).await?;
             page.click_node_button(1, "Kill").await?;
-            are_kept(page, &[(8, 1), (9, 1), (42, 1)]).await?;
+            wait_for_saved_runs(
+                page,
+                &[seed(8).with_actions(1), seed(9).with_actions(1), seed(42).with_actions(1)],
+            )
+            .await?;
 
-            // Only stopping the opening.
-            open_and_hold(page, "5 nodes, seed 42").await?;
-            give_up(page).await?;
+            // Interrupt it with *Stop*. The next action goes to the run that was on screen.
+            start_opening_and_stall(page, "5 nodes, seed 42").await?;
+            cancel_opening(page).await?;
             page.click_node_button(2, "Kill").await?;
-            are_kept(page, &[(8, 2), (9, 1), (42, 1)]).await?;
+            wait_for_saved_runs(
+                page,
+                &[seed(8).with_actions(2), seed(9).with_actions(1), seed(42).with_actions(1)],
+            )
+            .await?;
 
-            // Another link.
+            // Interrupt it by following a link. The next action goes to the link's run.
             let link = Playground::new(3, 10).bookmark().to_fragment();
-            open_and_hold(page, "5 nodes, seed 42").await?;
+
+            // Let it finish opening. Only now does the run with seed 42 get a second action.
+            start_opening_and_stall(page, "5 nodes, seed 42").await?;
             page.run_js(&format!("location.hash = '{link}'")).await?;
-            let_time_pass(page, true).await?;
+            unfreeze_app(page).await?;
             page.find("button", "Kill n1").await?;
             page.click_node_button(1, "Kill").await?;
-            are_kept(page, &[(8, 2), (9, 1), (10, 1), (42, 1)]).await?;
+            wait_for_saved_runs(
+                page,
+                &[
+                    seed(8).with_actions(2),
+                    seed(9).with_actions(1),
+                    seed(10).with_actions(1),
+                    seed(42).with_actions(1),
+                ],
+            )
+            .await?;
 
             // Nothing else: the run continues in one entry.
-            open_and_hold(page, "5 nodes, seed 42").await?;
-            let_time_pass(page, true).await?;
+            start_opening_and_stall(page, "5 nodes, seed 42").await?;
+            unfreeze_app(page).await?;
             page.click_node_button(5, "Kill").await?;
-            are_kept(page, &[(8, 2), (9, 1), (10, 1), (42, 2)]).await
+            wait_for_saved_runs(
+                page,
+                &[
+                    seed(8).with_actions(2),
+                    seed(9).with_actions(1),
+                    seed(10).with_actions(1),
+                    seed(42).with_actions(2),
+                ],
+            )
+            .await
         })
         .await
 }
 
 #[tokio::test]
-async fn two_tabs_with_the_same_run_keep_it_apart() -> Outcome {
+async fn two_tabs_that_start_from_one_run_save_separate_copies() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(1, "Kill").await?;
-            are_kept(page, &[(42, 1)]).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
+
+            // Duplicate the tab, including its session storage, and kill n2 there.
             let first = page.driver().window().await?;
-            // A duplicate of this tab, with its session storage.
             page.run_js("window.open(location.href)").await?;
             let second = page.driver().windows().await?;
             let second = second.into_iter().find(|tab| *tab != first).expect("another tab");
             page.switch_to_tab(second.clone()).await?;
             page.click_node_button(2, "Kill").await?;
-            are_kept(page, &[(42, 2)]).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(2)]).await?;
 
+            // The first tab kills n3 and n4, and reloads its own copy.
             page.switch_to_tab(first.clone()).await?;
             page.click_node_button(3, "Kill").await?;
             page.click_node_button(4, "Kill").await?;
             page.reload().await?;
             page.find("button", "Restart n4").await?;
-            assert!(page.find_all("button", "Restart n2").await?.is_empty(), "it is the other's");
-            are_kept(page, &[(42, 2), (42, 3)]).await?;
+            assert!(
+                page.find_all("button", "Restart n2").await?.is_empty(),
+                "only the other tab did that"
+            );
+            wait_for_saved_runs(page, &[seed(42).with_actions(2), seed(42).with_actions(3)])
+                .await?;
 
+            // The second tab reloads its own copy too.
             page.switch_to_tab(second).await?;
             page.reload().await?;
             page.find("button", "Restart n2").await?;
-            assert!(page.find_all("button", "Restart n4").await?.is_empty(), "it is the other's");
+            assert!(
+                page.find_all("button", "Restart n4").await?.is_empty(),
+                "only the other tab did that"
+            );
             Ok(())
         })
         .await
 }
 
-/// Simulates storage that answers late, as on a busy machine.
 #[tokio::test]
-async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outcome {
-    const LATE: &str =
+async fn an_action_taken_while_the_run_is_being_restored_applies_to_that_run() -> Outcome {
+    /// Makes the database take 700 ms to open, as it might on a busy machine.
+    const DELAY_STORAGE: &str =
         "const handler = Object.getOwnPropertyDescriptor(IDBRequest.prototype, 'onsuccess');
-        const later = does => event => setTimeout(() => does(event), 700);
+        const later = callback => event => setTimeout(() => callback(event), 700);
         Object.defineProperty(IDBOpenDBRequest.prototype, 'onsuccess', {
             get() { return handler.get.call(this); },
-            set(does) { handler.set.call(this, does && later(does)); },
+            set(callback) { handler.set.call(this, callback && later(callback)); },
         })";
+
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(1, "Kill").await?;
-            are_kept(page, &[(42, 1)]).await?;
-            page.add_init_script(LATE).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
+
+            // Reload, and kill n2 before the saved run has loaded.
+            page.add_init_script(DELAY_STORAGE).await?;
             page.reload().await?;
             page.click_node_button(2, "Kill").await?;
+
             page.find("button", "Restart n1").await?;
             page.find("button", "Restart n2").await?;
-            are_kept(page, &[(42, 2)]).await
+            wait_for_saved_runs(page, &[seed(42).with_actions(2)]).await
         })
         .await
 }
 
-/// Uses the storage entries of version 0.1.0, whose tab remembered its run without a `line` and
-/// with the query right behind the id. Both branches of that run replay differently in this
-/// version.
+/// Version 0.1.0 stored a tab's run in session storage as the ID followed by the query, with no
+/// `line`. Both branches of the recorded run replay differently in this version.
 #[tokio::test]
-async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
+async fn a_tab_left_open_since_version_0_1_restores_its_run() -> Outcome {
     let runs = include_str!("../../recorded/0.1.0/stored-runs.json");
     let link = format!("#{}", Playground::new(3, 10).bookmark().to_fragment());
     Window::LAPTOP
         .open(PAUSED, async |page| {
+            // Wait for the app to create its database, and fill it with the old entries.
             page.click_menu_item("Saved runs…").await?;
             page.wait_for_text("No earlier runs yet").await?;
-            stored(page, &format!("{runs}.forEach((run) => runs.put(run))")).await?;
-            // A link that the tab opened before is still in its address.
+            run_on_storage(page, &format!("{runs}.forEach((run) => runs.put(run))")).await?;
+
+            // The run is restored even if the URL still has a link that the tab opened earlier.
             for hash in ["", &link] {
                 let remember = format!(
                     "history.replaceState(null, '', location.pathname + location.search + '{hash}');
                     sessionStorage.setItem('kvorum-run', '0b06ec785b0656ca' + location.search);
                     sessionStorage.setItem('kvorum-link', '{hash}');
-                    // The page that goes is not of that version, and must not add to it.
+                    // Keep the current version from overwriting these as it unloads.
                     Storage.prototype.setItem = () => undefined;"
                 );
                 page.run_js(&remember).await?;
                 page.reload().await?;
                 page.wait_for_text_in("timer", "Cluster time", "9.400").await?;
             }
+
+            // Continue branch A, and reload.
             page.click("tab", "Branches").await?;
             page.click("button", "Show branch A").await?;
             page.wait_for_text("replays the branch differently, starting at event").await?;
             page.click_node_button(1, "Kill").await?;
             page.reload().await?;
             page.find("button", "Restart n1").await?;
-            let all = stored(page, "").await?;
+
+            // Both branches are still saved, with five and six actions.
+            let all = run_on_storage(page, "").await?;
             let texts = all.as_array().into_iter().flatten().filter_map(|run| run["text"].as_str());
             let branches = texts.filter_map(|text| Archive::parse(text).ok()).map(|run| {
                 let actions = |branch: &ArchivedBranch| branch.recording.actions.len();
@@ -272,30 +349,36 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
         .await
 }
 
-/// Keys of any type.
 #[tokio::test]
-async fn what_cannot_be_read_can_be_deleted() -> Outcome {
+async fn unreadable_storage_entries_can_be_deleted() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.click_node_button(1, "Kill").await?;
-            are_kept(page, &[(42, 1)]).await?;
+            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
+
+            // Add an invalid entry with each type of key that IndexedDB allows.
             let entries =
                 "[{ id: 7 }, { id: 'x' }, { id: [1, 'a'], text: 'b' }, { id: new Date(0) },
                 { id: new Uint8Array([1, 2]).buffer, name: 'c' }]";
-            stored(page, &format!("{entries}.forEach(entry => runs.put(entry))")).await?;
+            run_on_storage(page, &format!("{entries}.forEach(entry => runs.put(entry))")).await?;
+
             page.open_app("?seed=9&paused").await?;
             page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
+
+            // The dialog names each entry by its key, as JSON.
             let date = "\"1970-01-01T00:00:00.000Z\"";
             for key in ["7", "\"x\"", "[1,\"a\"]", date, "{}"] {
                 page.click("button", &format!("Delete entry {key}")).await?;
                 page.wait_until_gone("button", &format!("Delete entry {key}")).await?;
             }
+
             page.find("button", "Open 5 nodes, seed 42").await?;
-            // The shown run is stored too, although it has no actions.
+
+            // The run on screen is also stored, although it has no actions.
             page.wait_until("two stored runs", async || {
-                let left = stored(page, "").await?;
-                Ok((left.as_array().map(Vec::len) == Some(2)).then_some(()))
+                let remaining = run_on_storage(page, "").await?;
+                Ok((remaining.as_array().map(Vec::len) == Some(2)).then_some(()))
             })
             .await?;
             Ok(())
@@ -303,9 +386,9 @@ async fn what_cannot_be_read_can_be_deleted() -> Outcome {
         .await
 }
 
-/// A file may be larger than what a browser can store.
 #[tokio::test]
-async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outcome {
+async fn a_file_too_large_to_autosave_opens_with_a_warning() -> Outcome {
+    // Build a file of over 5 MB, from 100 branches with 900 writes each.
     let mut playground = Playground::new(3, 9);
     for number in 0..900 {
         let line = format!("set key{number} {}", "x".repeat(40));
@@ -317,6 +400,7 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
     assert!(text.len() > 5_000_000, "{}", text.len());
     let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("long.kvorum");
     std::fs::write(&file, &text)?;
+
     Window::LAPTOP
         .open(PAUSED, async |page| {
             page.press_keys("s").await?;
@@ -325,6 +409,8 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
                 .await?;
             let field = page.driver().find(thirtyfour::By::Id("file")).await?;
             field.send_keys(file.to_string_lossy()).await?;
+
+            // The file's three-node cluster replaces the five-node one.
             page.wait_until_gone("group", "n4").await?;
             page.wait_for_text("This run has grown too long to store in your browser").await?;
             page.find("button", "Save as file").await?;
@@ -334,27 +420,26 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
         .await
 }
 
-/// Two stored runs with one action each, of the seeds 42 and 9; that of 9 is shown.
-async fn two_runs(page: &Page) -> Outcome {
+/// Saves runs with seeds 42 and 9, each with one action, and leaves the second on screen.
+async fn create_two_saved_runs(page: &Page) -> Outcome {
     page.click_node_button(1, "Kill").await?;
-    are_kept(page, &[(42, 1)]).await?;
+    wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
     page.submit_console_command("cluster 3 seed 9").await?;
     page.wait_until_gone("group", "n4").await?;
     page.click_node_button(3, "Kill").await?;
-    are_kept(page, &[(9, 1), (42, 1)]).await
+    wait_for_saved_runs(page, &[seed(9).with_actions(1), seed(42).with_actions(1)]).await
 }
 
-/// Starts to open a stored run, and holds the opening: no time passes on a hidden page.
-async fn open_and_hold(page: &Page, name: &str) -> WebDriverResult<()> {
+/// Starts opening a saved run, with the app frozen so that it never finishes.
+async fn start_opening_and_stall(page: &Page, name: &str) -> WebDriverResult<()> {
     page.press_keys("r").await?;
     let open = page.find("button", &format!("Open {name}")).await?;
-    let_time_pass(page, false).await?;
+    freeze_app(page).await?;
     page.click_element(&open).await?;
     page.find("progressbar", "Opening the run").await.map(drop)
 }
 
-/// Starts a cluster of three nodes in the dialog.
-async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
+async fn create_three_node_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
     page.click("button", "New cluster (Faults drawer)").await?;
     page.click("radio", "3 nodes").await?;
     page.fill("Seed", seed).await?;
@@ -362,58 +447,59 @@ async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
     page.wait_until_gone("dialog", "New cluster").await
 }
 
-/// Stops the running job, unless it has ended.
-async fn give_up(page: &Page) -> WebDriverResult<()> {
+/// Clicks *Stop* if the run is still opening, and unfreezes the app.
+async fn cancel_opening(page: &Page) -> WebDriverResult<()> {
     if let Some(stop) = page.find_all("button", "Stop").await?.first() {
         page.click_element(stop).await?;
     }
     page.wait_until_gone("progressbar", "Opening the run").await?;
-    let_time_pass(page, true).await
+    unfreeze_app(page).await
 }
 
-/// Makes the page believe that it is hidden, without an event.
-async fn let_time_pass(page: &Page, does: bool) -> WebDriverResult<()> {
-    let script = if does {
-        "delete document.visibilityState"
-    } else {
-        "Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => \
-         'hidden' })"
-    };
+/// Makes the app believe that it's hidden, which stops its work, without firing an event.
+async fn freeze_app(page: &Page) -> WebDriverResult<()> {
+    let script = "Object.defineProperty(document, 'visibilityState', { configurable: true, get: () \
+        => 'hidden' })";
     page.run_js(script).await.map(drop)
 }
 
-/// Waits until exactly these runs are stored: the seed of each, and its number of actions.
-async fn are_kept(page: &Page, expected: &[(u64, usize)]) -> Outcome {
+async fn unfreeze_app(page: &Page) -> WebDriverResult<()> {
+    page.run_js("delete document.visibilityState").await.map(drop)
+}
+
+/// Waits until the storage holds exactly these runs, ignoring runs without actions.
+async fn wait_for_saved_runs(page: &Page, expected: &[SavedRun]) -> Outcome {
     let what = format!("a storage with exactly {expected:?}");
-    page.wait_until(&what, async || Ok((kept(page).await? == expected).then_some(()))).await?;
+    page.wait_until(&what, async || Ok((saved_runs(page).await? == expected).then_some(())))
+        .await?;
     Ok(())
 }
 
-/// The only stored run with actions.
-async fn only_run(page: &Page) -> WebDriverResult<(u64, usize)> {
-    let runs = kept(page).await?;
+/// Asserts that exactly one saved run has actions, and returns it.
+async fn only_saved_run(page: &Page) -> WebDriverResult<SavedRun> {
+    let runs = saved_runs(page).await?;
     assert_eq!(runs.len(), 1, "{runs:?}");
     Ok(runs[0])
 }
 
-/// The stored runs with actions.
-async fn kept(page: &Page) -> WebDriverResult<Vec<(u64, usize)>> {
-    let all = stored(page, "").await?;
+/// Returns the saved runs that have actions, sorted by seed.
+async fn saved_runs(page: &Page) -> WebDriverResult<Vec<SavedRun>> {
+    let all = run_on_storage(page, "").await?;
     let texts = all.as_array().into_iter().flatten();
     let texts =
         texts.filter(|run| run["idle"] == json!(false)).filter_map(|run| run["text"].as_str());
     let run = |text: &str| {
-        let archive = Archive::parse(text).expect("it was kept");
+        let archive = Archive::parse(text).expect("a valid archive");
         let recording = &archive.branches[archive.current].recording;
-        (recording.cluster_config.seed, recording.actions.len())
+        SavedRun { seed: recording.cluster_config.seed, actions: recording.actions.len() }
     };
-    let mut runs: Vec<(u64, usize)> = texts.map(run).collect();
+    let mut runs: Vec<SavedRun> = texts.map(run).collect();
     runs.sort_unstable();
     Ok(runs)
 }
 
-/// Runs a script on the storage, and returns the stored runs.
-async fn stored(page: &Page, script: &str) -> WebDriverResult<Value> {
+/// Runs `script` with the IndexedDB object store as `runs`, and then returns all of its entries.
+async fn run_on_storage(page: &Page, script: &str) -> WebDriverResult<Value> {
     let script = format!(
         "const done = arguments[0];
         const open = indexedDB.open('kvorum');

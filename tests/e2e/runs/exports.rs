@@ -1,11 +1,11 @@
-//! “Save as…” in the dialog of the runs: the downloaded files are readable by other tools.
+//! *Save as…* in the *Saved runs* dialog downloads files that other tools can read.
 
 use clojure_reader::edn;
 use driver::{Outcome, Page, Window};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::error::WebDriverResult;
 
-/// Captures the text of each download, and the address of a picture.
+/// Stores each download in `window.saved`, as text or as a data URL.
 pub(crate) const CAPTURE_DOWNLOADS: &str = "
     const make = URL.createObjectURL;
     URL.createObjectURL = blob => {
@@ -19,7 +19,7 @@ pub(crate) const CAPTURE_DOWNLOADS: &str = "
         return click.call(this);
     };";
 
-/// Presses a button that saves a file, and returns what is in it.
+/// Clicks `button` and returns the file that it downloads. Run `CAPTURE_DOWNLOADS` first.
 pub(crate) async fn saved(page: &Page, button: &str) -> WebDriverResult<String> {
     page.run_js("window.saved = null").await?;
     page.click("button", button).await?;
@@ -30,22 +30,33 @@ pub(crate) async fn saved(page: &Page, button: &str) -> WebDriverResult<String> 
     .await
 }
 
+/// Starts capturing downloads, and expands *Save as…* in the *Saved runs* dialog.
+async fn open_export_options(page: &Page) -> Outcome {
+    page.run_js(CAPTURE_DOWNLOADS).await?;
+    page.click_menu_item("Saved runs…").await?;
+    page.find("dialog", "Saved runs").await?;
+    page.run_js("document.querySelector('.save-as summary').click()").await?;
+    Ok(())
+}
+
 #[tokio::test]
-async fn a_run_is_saved_for_other_programs() -> Outcome {
+async fn a_run_exports_as_valid_csv_edn_html_svg_and_png() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.click_node_button(2, "Kill").await?;
+
+            // The comma and quotes have to be escaped in the exports.
             page.run_console_command("set color \"light, blue\" &").await?;
-            page.run_js(CAPTURE_DOWNLOADS).await?;
-            page.click_menu_item("Saved runs…").await?;
-            page.find("dialog", "Saved runs").await?;
-            page.run_js("document.querySelector('.save-as summary').click()").await?;
+            open_export_options(page).await?;
 
             let table = saved(page, "Save Events as a table").await?;
             let mut reader = csv::Reader::from_reader(table.as_bytes());
             let rows: Vec<[String; 5]> = reader.deserialize().map(Result::unwrap).collect();
-            let has = |words: &str| rows.iter().any(|[.., event]| event.contains(words));
-            assert!(has("n2 is killed") && has("`set color \"light, blue\"`"), "{table}");
+            let has_event = |text: &str| rows.iter().any(|[.., event]| event.contains(text));
+            assert!(
+                has_event("n2 is killed") && has_event("`set color \"light, blue\"`"),
+                "{table}"
+            );
 
             let history = saved(page, "Save Client history").await?;
             let line = edn::read_string(&history).expect("EDN").to_string();
@@ -59,7 +70,9 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
 
             let svg = saved(page, "Save Cluster as SVG").await?;
             Document::parse(&svg).expect("XML");
-            // The page may draw it with its own security policy.
+
+            // The PNG is drawn in the browser, so this checks that the content security policy
+            // allows it.
             let png = saved(page, "Save Cluster as PNG").await?;
             assert!(png.starts_with("data:image/png;base64,") && png.len() > 20_000);
             page.wait_for_text("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
@@ -69,15 +82,13 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
 }
 
 #[tokio::test]
-async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
+async fn each_view_exports_as_an_image_and_the_run_as_a_gif() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
             page.wait_for_leader_except(&[]).await?;
             page.press_keys(" ").await?;
-            page.run_js(CAPTURE_DOWNLOADS).await?;
-            page.click_menu_item("Saved runs…").await?;
-            page.find("dialog", "Saved runs").await?;
-            page.run_js("document.querySelector('.save-as summary').click()").await?;
+            open_export_options(page).await?;
+
             for view in ["Logs", "Space-time", "Clients", "Charts"] {
                 page.run_js(&format!(
                     "const select = document.querySelector('.save-as select');
@@ -90,6 +101,8 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
                 let png = saved(page, &format!("Save {view} as PNG")).await?;
                 assert!(png.starts_with("data:image/png;base64,") && png.len() > 5_000, "{view}");
             }
+
+            // Export an animation that lasts three seconds.
             page.run_js(
                 "const select = document.querySelectorAll('.save-as select')[1];
                 select.value = '3';
@@ -98,8 +111,9 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
             .await?;
             let gif = saved(page, "Save animation as GIF").await?;
             assert!(gif.starts_with("GIF89a"));
-            // The browser's own decoder reads it.
-            let read = page
+
+            // The browser's own decoder finds 30 frames of 800 by 600 pixels.
+            let frames_and_size = page
                 .driver()
                 .execute_async(
                     "const done = arguments[0];
@@ -116,7 +130,7 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
                     Vec::new(),
                 )
                 .await?;
-            assert_eq!(*read.json(), serde_json::json!([30, 800, 600]));
+            assert_eq!(*frames_and_size.json(), serde_json::json!([30, 800, 600]));
             Ok(())
         })
         .await

@@ -1,8 +1,9 @@
 //! Runs: time travel, branches, saving and sharing.
 
 mod autosave;
-pub(crate) mod counterexamples;
+mod counterexamples;
 pub(crate) mod exports;
+mod loading;
 mod released;
 mod sharing;
 mod time;

@@ -1,12 +1,12 @@
-//! The title and note of a shared run, and embedding in another page.
+//! The *Share* dialog: a link's title and note, its QR code, and embedding in another page.
 
-use driver::{Outcome, Page, Window};
+use driver::{Outcome, Page, Site, Window};
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// The link in the open dialog, once it differs from another one.
-async fn link(page: &Page, before: &str) -> WebDriverResult<String> {
+/// Waits until the link in the *Share* dialog differs from `before`, and returns it.
+async fn wait_for_new_link(page: &Page, before: &str) -> WebDriverResult<String> {
     let field = page.find("textbox", "Link").await?;
     page.wait_until("another link", async || {
         let link = field.prop("value").await?.unwrap_or_default();
@@ -15,31 +15,38 @@ async fn link(page: &Page, before: &str) -> WebDriverResult<String> {
     .await
 }
 
+async fn wait_for_window_title(page: &Page, title: &str) -> WebDriverResult<()> {
+    page.wait_until("the window's title", async || {
+        Ok((page.driver().title().await? == title).then_some(()))
+    })
+    .await
+}
+
 #[tokio::test]
-async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
+async fn a_link_carries_its_title_note_and_starting_point() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
             page.wait_for_leader_except(&[]).await?;
             page.click_node_button(2, "Kill").await?;
             page.wait_for_text_in("group", "n2", "Down").await?;
             page.press_keys(" ").await?;
+
+            // Add a title and a note, and make the link start at the beginning.
             page.press_keys("s").await?;
-            let plain = link(page, "").await?;
+            let plain_link = wait_for_new_link(page, "").await?;
             page.run_js("document.querySelector('.introduction summary').click()").await?;
             page.find("textbox", "Title").await?.focus().await?;
             page.press_keys("Who leads now?").await?;
             page.tab_to("textbox", "Note (what to look for)").await?;
             page.press_keys("Look at <b>n3</b>." + Key::Enter + "And its term?").await?;
-            let said = link(page, &plain).await?;
+            let titled_link = wait_for_new_link(page, &plain_link).await?;
             page.click("radio", "At the beginning").await?;
-            let link = link(page, &said).await?;
+            let link = wait_for_new_link(page, &titled_link).await?;
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Share this run").await?;
-            page.wait_until("the window's name", async || {
-                Ok((page.driver().title().await? == "Who leads now? · Kvorum").then_some(()))
-            })
-            .await?;
+            wait_for_window_title(page, "Who leads now? · Kvorum").await?;
 
+            // The link shows all three, and doesn't treat the note as HTML.
             page.load_url("about:blank").await?;
             page.load_url(&link).await?;
             page.wait_for_text("Who leads now?").await?;
@@ -47,12 +54,10 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
             page.wait_for_text_in("timer", "Cluster time", "0.000 s").await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             page.click("button", "OK: close this message").await?;
+
             // The title belongs to the run, so it survives a reload and is in the next link.
             page.reload().await?;
-            page.wait_until("the window's name", async || {
-                Ok((page.driver().title().await? == "Who leads now? · Kvorum").then_some(()))
-            })
-            .await?;
+            wait_for_window_title(page, "Who leads now? · Kvorum").await?;
             page.find("main", "Cluster view").await?;
             page.press_keys("s").await?;
             let title = page.find("textbox", "Title").await?;
@@ -63,53 +68,70 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
-    /// The address in the text for the other page and that of the preview, how large the preview
-    /// is, and how many cards are in it.
-    const FRAME: &str = "const text = document.querySelector('.embed textarea')?.value ?? '';
+async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
+    /// Describes the preview, and the `<iframe>` in the HTML snippet that you would copy.
+    const READ_PREVIEW: &str =
+        "const text = document.querySelector('.embed textarea')?.value ?? '';
         const written = new DOMParser().parseFromString(text, 'text/html').querySelector('iframe');
         const frame = document.querySelector('.preview iframe');
         const inner = frame?.contentDocument;
-        return [written?.src === frame?.src, written?.src,
-            [frame?.clientWidth, frame?.clientHeight], inner?.querySelectorAll('.card').length,
-            inner?.querySelector('.page')?.dataset.embed, inner?.body.innerText];";
+        return {
+            matchesSnippet: written?.src === frame?.src,
+            src: written?.src,
+            size: [frame?.clientWidth, frame?.clientHeight],
+            cards: inner?.querySelectorAll('.card').length,
+            parts: inner?.querySelector('.page')?.dataset.embed,
+            text: inner?.body.innerText,
+        };";
+
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.press_keys("s").await?;
             page.click("button", "Embed…").await?;
             page.find("dialog", "Embed in another page").await?;
-            let shows = async |what: &str, is_it: &dyn Fn(&serde_json::Value) -> bool| {
-                page.wait_until(what, async || {
-                    let frame = page.run_js(FRAME).await?;
-                    Ok((frame[0] == true && is_it(&frame)).then_some(frame))
-                })
-                .await
-            };
-            let run =
-                shows("the run", &|frame| frame[3] == 5 && frame[4] == "stage timeline").await?;
-            assert!(run[1].as_str().is_some_and(|src| src.contains("#run=1.")), "{run}");
-            assert_eq!(run[2], json!([920, 560]));
-            page.click("radio", "Small").await?;
-            page.click("checkbox", "Requests").await?;
-            shows("a smaller frame with a form", &|frame| {
-                frame[2] == json!([640, 540]) && frame[4] == "stage timeline request"
+
+            let wait_for_preview =
+                async |what: &str, is_ready: &dyn Fn(&serde_json::Value) -> bool| {
+                    page.wait_until(what, async || {
+                        let frame = page.run_js(READ_PREVIEW).await?;
+                        Ok((frame["matchesSnippet"] == true && is_ready(&frame)).then_some(frame))
+                    })
+                    .await
+                };
+
+            // By default, it embeds the current run with its timeline.
+            let run = wait_for_preview("the run", &|frame| {
+                frame["cards"] == 5 && frame["parts"] == "stage timeline"
             })
             .await?;
+            assert!(run["src"].as_str().is_some_and(|src| src.contains("#run=1.")), "{run}");
+            assert_eq!(run["size"], json!([920, 560]));
+
+            // Change the size, and add the request form.
+            page.click("radio", "Small").await?;
+            page.click("checkbox", "Requests").await?;
+            wait_for_preview("a smaller frame with a form", &|frame| {
+                frame["size"] == json!([640, 540]) && frame["parts"] == "stage timeline request"
+            })
+            .await?;
+
+            // Embed a lesson instead of the run.
             page.run_js(
                 "const select = document.querySelector('.embed select');
                 select.value = 'lesson=split-vote';
                 select.dispatchEvent(new Event('change', { bubbles: true }));",
             )
             .await?;
-            let lesson = shows("a lesson", &|frame| {
-                frame[5].as_str().is_some_and(|text| text.contains("Split vote"))
+            let lesson = wait_for_preview("a lesson", &|frame| {
+                frame["text"].as_str().is_some_and(|text| text.contains("Split vote"))
             })
             .await?;
-            assert!(lesson[1].as_str().is_some_and(|src| src.contains("&lesson=split-vote")));
-            // The lesson leaves the focus to the page around it. Escape closes the dialog from
-            // inside the preview too.
+            assert!(lesson["src"].as_str().is_some_and(|src| src.contains("&lesson=split-vote")));
+
+            // The embedded lesson doesn't steal the focus.
             assert_ne!(page.run_js("return document.activeElement.tagName").await?, "IFRAME");
-            // The lesson has a use of its own for Escape.
+
+            // Escape closes the dialog even from inside the lesson, which also handles that key.
             let focus = "() => {
                 const inner = document.querySelector('.preview iframe').contentDocument;
                 inner.querySelector('.guide button:enabled')?.focus();
@@ -123,6 +145,28 @@ async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
                 &[],
             )
             .await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
+    let site = Site::start().await;
+    Window::LAPTOP
+        .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
+            page.press_keys("s").await?;
+            page.click("button", "Show QR code").await?;
+
+            let code = page.find("img", "QR code for this link").await?;
+            let area = code.rect().await?;
+            assert!(area.width.min(area.height) >= 800.0, "it fills the screen: {area:?}");
+
+            // Escape closes the code first, and then the dialog.
+            page.press_keys(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
+            page.wait_until_gone("dialog", "Share this run").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await

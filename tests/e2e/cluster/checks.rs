@@ -1,5 +1,4 @@
-//! Verdicts and explanations: of a run that was broken elsewhere, and of any value that a node
-//! shows.
+//! The *Checks* tab, and the explanations of violations and of the values that nodes show.
 
 use driver::states::{link_to_run_with_violation, run_with_violation};
 use driver::{Outcome, Page, Window};
@@ -10,39 +9,46 @@ use thirtyfour::{By, Key};
 
 const PROPERTY: &str = "leader-completeness";
 
-fn go(playground: &mut Playground, input: Input) {
-    playground.apply(input).expect("is done");
+/// Applies `input`, and advances until the background job that it started is done.
+fn apply_and_finish(playground: &mut Playground, input: Input) {
+    playground.apply(input).expect("a valid input");
     while playground.progress().is_some() {
-        playground.apply(Input::Advance(RealTime::from_millis(1))).expect("goes on");
+        playground.apply(Input::Advance(RealTime::from_millis(1))).expect("the job advances");
     }
 }
 
-async fn is_shown(page: &Page, events: u64) -> Outcome {
-    let wanted = format!("after {events} events");
+/// Checks how many events into the run the app is, which the *Share* dialog reports.
+async fn assert_shows_run_after_events(page: &Page, events: u64) -> Outcome {
+    let expected = format!("after {events} events");
     page.click_menu_item("Share…").await?;
-    page.wait_for_text_in("dialog", "Share this run", &wanted).await?;
+    page.wait_for_text_in("dialog", "Share this run", &expected).await?;
     page.click("button", "Close").await?;
     Ok(())
 }
 
 #[tokio::test]
-async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outcome {
+async fn a_violation_shows_its_evidence_causes_and_turning_point() -> Outcome {
+    // Compute natively what the app should show.
     let mut native = run_with_violation();
-    go(&mut native, Input::Why(Question::Broken(PROPERTY)));
+    apply_and_finish(&mut native, Input::Why(Question::Broken(PROPERTY)));
     let explanation = native.explanation().expect("an explanation");
-    let steps = explanation.answer.clone().expect("it is broken");
+    let steps = explanation.answer.clone().expect("a violation");
     let facts = native.contradictions().remove(0).facts;
-    go(&mut native, Input::Bisect(PROPERTY));
-    let turning = native.turning_point().and_then(|turning| turning.at).expect("it can be avoided");
+    apply_and_finish(&mut native, Input::Bisect(PROPERTY));
+    let turning_time =
+        native.turning_point().and_then(|turning| turning.at).expect("it can be avoided");
     let turning_events = native.instant().events;
+
     Window::LAPTOP
         .open(&link_to_run_with_violation(), async |page| {
-            // It is paused where it broke, and says so; the panel is a click away.
+            // The run opens paused at the violation, and the header links to the checks.
             page.wait_for_text_in("list", "The cluster now", PROPERTY).await?;
             page.find("button", "Play").await?;
             page.click("button", "Safety violated: committed entry lost. Show the checks").await?;
             page.wait_for_text_in("tabpanel", "verdicts panel", "1 of 17 properties is violated.")
                 .await?;
+
+            // Both contradictory facts are listed.
             assert_eq!(facts.len(), 2);
             for fact in &facts {
                 let title = fact.title.replace('`', "");
@@ -54,24 +60,27 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
                 .await?;
             }
 
+            // The explanation counts the steps that led to the violation, which is the last step.
             page.click("button", &format!("Why is {PROPERTY} violated?")).await?;
             let (writes, events): (Vec<_>, Vec<_>) =
                 steps[..steps.len() - 1].iter().partition(|step| step.kind.is_detail());
-            let counted = format!("{} events and {} disk writes", events.len(), writes.len());
-            page.wait_for_text(&format!("{counted} led to this: {PROPERTY} is violated")).await?;
+            let counts = format!("{} events and {} disk writes", events.len(), writes.len());
+            page.wait_for_text(&format!("{counts} led to this: {PROPERTY} is violated")).await?;
             // The focus moves to the explanation.
             page.wait_for_focus("region", &format!("Why: {PROPERTY} is violated")).await?;
             page.wait_for_text(&steps[0].text.replace('`', "")).await?;
+
+            // Jump to the first cause, when the violation is still in the future.
             page.click("button", &format!("Go to event 1, {}", steps[0].at)).await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
-            is_shown(page, steps[0].events).await?;
+            assert_shows_run_after_events(page, steps[0].events).await?;
             page.wait_for_text_in("tabpanel", "verdicts panel", "violated later").await?;
 
-            // From the past the turning point is found, too, and shown.
+            // Finding the turning point also works from the past, and jumps there.
             page.click("button", &format!("Find when it became unavoidable: {PROPERTY}")).await?;
             page.wait_for_text("One event later, it's too late.").await?;
-            is_shown(page, turning_events).await?;
-            page.find("button", &format!("Go to {turning}")).await?;
+            assert_shows_run_after_events(page, turning_events).await?;
+            page.find("button", &format!("Go to {turning_time}")).await?;
             Ok(())
         })
         .await
@@ -89,8 +98,8 @@ async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
 
             page.driver().find(By::Css(".verdict summary")).await?.focus().await?;
             page.press_keys(Key::Enter + "").await?;
-            for words in ["Evidence:", "election-safety", "paper §5.2"] {
-                page.wait_for_text_in("group", "Property checks", words).await?;
+            for expected in ["Evidence:", "election-safety", "paper §5.2"] {
+                page.wait_for_text_in("group", "Property checks", expected).await?;
             }
             Ok(())
         })
@@ -98,14 +107,16 @@ async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
 }
 
 #[tokio::test]
-async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
+async fn the_inspector_explains_a_nodes_role_and_its_missing_commit_index() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
+            // Jump to the first election, and inspect its winner.
             page.press_keys("]").await?;
             let leader = page.wait_for_leader_except(&[]).await?;
             page.click_node_button(leader, "Actions for").await?;
             page.click("button", &format!("Explain n{leader}…")).await?;
-            // The first of the buttons has the focus: the one for the role.
+
+            // The focus starts on the button that explains the node's role.
             page.wait_for_focus("button", &format!("Why Leader on n{leader}?")).await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_for_text(&format!("led to this: n{leader}'s role")).await?;
@@ -115,7 +126,7 @@ async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
                 .await?;
             page.wait_for_text_in("region", &why, "timer").await?;
 
-            // A missing value has an answer too.
+            // The leader hasn't committed anything yet, and that has an explanation too.
             page.click("button", &format!("Why commit index none on n{leader}?")).await?;
             page.wait_for_text(&format!("n{leader} doesn't know of any committed entries."))
                 .await?;
@@ -124,9 +135,10 @@ async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
         .await
 }
 
-/// Two nodes that led one term, in a trace of another program.
+/// In this trace from another implementation, n2 votes for both n1 and n3 in term 1, and both of
+/// them go on to send heartbeats.
 #[tokio::test]
-async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> Outcome {
+async fn a_violation_in_an_imported_trace_shows_its_evidence() -> Outcome {
     const TRACE: &str = r#"{"at":0,"what":{"begun":{"engine":"myraft","heartbeat":50000,"election_timeout":150000,"latency":5000}}}
 {"at":0,"what":{"members":{"voters":[1,2,3],"learners":[]}}}
 {"at":100000,"what":{"sent":{"id":1,"from":2,"to":1,"arrives_at":105000,"message":{"kind":"VoteResp","term":1}}}}
@@ -134,10 +146,12 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
 {"at":130000,"what":{"sent":{"id":3,"from":2,"to":3,"arrives_at":135000,"message":{"kind":"VoteResp","term":1}}}}
 {"at":140000,"what":{"sent":{"id":4,"from":3,"to":1,"arrives_at":145000,"message":{"kind":"Heartbeat","term":1}}}}
 {"at":900000,"what":{"started":{"node":3}}}"#;
+
     Window::LAPTOP
         .open("?mode=study&paused", async |page| {
             page.drop_files(&[("story.kvorum", TRACE)]).await?;
             page.wait_for_text("myraft").await?;
+
             page.press_keys("n").await?;
             page.click("tab", "Checks").await?;
             for (property, fact) in [
@@ -147,6 +161,8 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
                 let facts = format!("Evidence that {property} is violated");
                 page.wait_for_text_in("group", &facts, fact).await?;
             }
+
+            // The evidence links to n2's first vote.
             page.click("button", "Go to 0.100s").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.100").await?;
             Ok(())
