@@ -1,4 +1,4 @@
-//! A release as people get it: the archives, and the version that the page shows.
+//! Tests the release archives, and the version and licenses that the app shows.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -15,96 +15,108 @@ use tokio::task::spawn_blocking;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Runs a command to its end. If it fails, the test fails with its error output.
-fn done(command: &mut Command) -> Output {
+fn run_successfully(command: &mut Command) -> Output {
     let output = command.output().expect("it starts");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{command:?} ended with {}: {said}", output.status);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{command:?} ended with {}: {stderr}", output.status);
     output
 }
 
 /// Packs the page and the binary that are built already, so that nothing is compiled beside the
 /// other tests.
-fn pack(programs: &Path, target: Option<&str>, into: &Path) {
+fn pack_release(programs: &Path, target: Option<&str>, into: &Path) {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
     command.args(["xtask", "release", "--no-build", "--programs"]).arg(programs);
     command.args(target.map(|target| format!("--target={target}")));
-    // There may be no history to take the time from.
-    done(command.arg("--into").arg(into).env("SOURCE_DATE_EPOCH", "1797733200"));
+    // Set the timestamp, because there may be no Git history to take it from.
+    run_successfully(command.arg("--into").arg(into).env("SOURCE_DATE_EPOCH", "1797733200"));
 }
 
 /// Exchanges messages by HTTP polling, as a participant's page does without a WebSocket.
-fn poll(class: &str, messages: &[FromParticipant]) -> Vec<ToParticipant> {
+fn poll(class_url: &str, messages: &[FromParticipant]) -> Vec<ToParticipant> {
     let mut body = Vec::new();
     messages.iter().for_each(|message| add(&mut body, &write(message)));
-    let answer = fetched(class, "POST /hub/class/poll?id=7", &body);
-    let messages = split(&answer).expect("whole messages");
+    let response = fetch_ok(class_url, "POST /hub/class/poll?id=7", &body);
+
+    let messages = split(&response).expect("whole messages");
     let read = |message| read(message, LIMITS.host_message_bytes).expect("a message");
     messages.into_iter().map(read).collect()
 }
 
-/// Takes part, sets a key, and returns the answer.
-fn set_as_participant(class: &str) -> (u16, String) {
+/// Joins the class, sets a key, and returns the response's status and body.
+fn set_as_participant(class_url: &str) -> (u16, String) {
     let join = FromParticipant::Join { id: "7".into(), name: "Anna".into(), client: None };
     let parameters = [("key", "city"), ("value", "Oslo")].map(|(a, b)| (a.into(), b.into()));
     let request =
         StoreRequest { path: "set".into(), parameters: parameters.to_vec(), client: None };
-    let mut heard = poll(class, &[join, FromParticipant::Ask(request)]);
+
+    let mut received = poll(class_url, &[join, FromParticipant::Ask(request)]);
     loop {
-        for message in heard {
+        for message in received {
             if let ToParticipant::Answer { status, body } = message {
                 return (status, body);
             }
         }
-        heard = poll(class, &[]);
+        received = poll(class_url, &[]);
     }
 }
 
-fn fetched(class: &str, request: &str, body: &[u8]) -> Vec<u8> {
-    let response = Client::from_url(class).fetch(request, body).expect("an answer");
+fn fetch_ok(class_url: &str, request: &str, body: &[u8]) -> Vec<u8> {
+    let response = Client::from_url(class_url).fetch(request, body).expect("an answer");
     assert_eq!(response.status, 200, "{request}");
     response.body
 }
 
 #[tokio::test]
-async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
+async fn the_linux_archive_can_host_a_class_with_nothing_else_installed() -> Outcome {
+    // Pack the release, verify its checksum, and unpack it.
     let folder = TempDir::new()?;
-    let machine = folder.path().to_owned();
+    let destination = folder.path().to_owned();
     let unpack = move || {
-        pack(&files::binaries_folder(), None, &machine);
-        done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&machine));
+        pack_release(&files::binaries_folder(), None, &destination);
+        run_successfully(
+            Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&destination),
+        );
         let name = format!("kvorum-{VERSION}-{}-unknown-linux-musl", env::consts::ARCH);
-        let archive = machine.join(format!("{name}.tar.gz"));
-        done(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(&machine));
-        machine.join(name)
+        let archive = destination.join(format!("{name}.tar.gz"));
+        run_successfully(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(&destination));
+        destination.join(name)
     };
     let unpacked = spawn_blocking(unpack).await?;
+
+    // Each of its programs runs with an empty `PATH` and an empty home folder.
     let home = folder.path().join("home");
     fs::create_dir(&home)?;
-    let program = |name: &str| {
-        let mut program = Command::new(unpacked.join(name));
-        program.env_clear().env("PATH", "").env("HOME", &home).current_dir(&home);
-        program
+    let isolated_command = |name: &str| {
+        let mut command = Command::new(unpacked.join(name));
+        command.env_clear().env("PATH", "").env("HOME", &home).current_dir(&home);
+        command
     };
     for (name, command) in [("hub", "--class"), ("headless", "swarm"), ("kvorum", "class")] {
-        let help = done(program(name).arg("--help"));
+        let help = run_successfully(isolated_command(name).arg("--help"));
         assert!(String::from_utf8_lossy(&help.stdout).contains(command), "{name}: {help:?}");
     }
-    let class = ["class", "--no-open"];
-    let (_hub, addresses) =
-        KvorumServer::start_with_command(&mut program("kvorum"), &class, 2).await;
-    let class = addresses[1].clone();
 
-    let ask = move || {
-        let page = String::from_utf8(fetched(&class, "GET /", b"")).expect("text");
+    // The class server has the app built in, and accepts a write from a participant.
+    let arguments = ["class", "--no-open"];
+    let (_server, addresses) =
+        KvorumServer::start_with_command(&mut isolated_command("kvorum"), &arguments, 2).await;
+    let class_url = addresses[1].clone();
+
+    let join_class = move || {
+        let page = String::from_utf8(fetch_ok(&class_url, "GET /", b"")).expect("text");
         assert!(page.contains(r#"name="kvorum-hub" content="class""#), "{page}");
         for link in page.split("href=\"./").skip(1) {
             let file = link.split('"').next().expect("a link has an end");
-            assert!(!fetched(&class, &format!("GET /{file}"), b"").is_empty(), "{file} is empty");
+            assert!(
+                !fetch_ok(&class_url, &format!("GET /{file}"), b"").is_empty(),
+                "{file} is empty"
+            );
         }
-        set_as_participant(&class)
+        set_as_participant(&class_url)
     };
-    assert_eq!(spawn_blocking(ask).await?, (200, r#"{"status":"success"}"#.to_owned()));
+    assert_eq!(spawn_blocking(join_class).await?, (200, r#"{"status":"success"}"#.to_owned()));
     Ok(())
 }
 
@@ -114,16 +126,23 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
 fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
     let folder = TempDir::new()?;
     fs::write(folder.path().join("kvorum.exe"), "the program")?;
-    pack(folder.path(), Some("x86_64-pc-windows-gnu"), folder.path());
-    done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(folder.path()));
+    pack_release(folder.path(), Some("x86_64-pc-windows-gnu"), folder.path());
+    run_successfully(
+        Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(folder.path()),
+    );
+
     let name = format!("kvorum-{VERSION}-x86_64-pc-windows-gnu");
     let unzip = ["-m", "zipfile", "--extract", &format!("{name}.zip"), "."];
-    done(Command::new("python3").args(unzip).current_dir(folder.path()));
+    run_successfully(Command::new("python3").args(unzip).current_dir(folder.path()));
 
     let unpacked = folder.path().join(name);
     assert_eq!(fs::read_to_string(unpacked.join("kvorum.exe"))?, "the program");
+
+    // The standalone HTML file, which is packed too, includes the JavaScript engine.
     let handout = fs::read_to_string(folder.path().join(format!("kvorum-{VERSION}.html")))?;
     assert!(kvorum_handout::is_handout(&handout) && handout.contains("code-engine"));
+
+    // The rest of the archive is adapted to Windows, with no placeholder left in the README.
     assert!(!unpacked.join("hub").exists(), "Windows can't unpack links");
     let readme = fs::read_to_string(unpacked.join("README.txt"))?;
     assert!(readme.contains(r".\kvorum class") && readme.contains("WSL"), "{readme}");
@@ -133,17 +152,22 @@ fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
 }
 
 #[tokio::test]
-async fn the_help_says_which_release_it_is_and_what_it_is_made_of() -> Outcome {
+async fn the_about_tab_shows_the_version_and_loads_the_licenses_on_demand() -> Outcome {
     Window { records_requests: true, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
             page.press_keys("?").await?;
             page.find("dialog", "Legend and keyboard shortcuts").await?;
             page.click("tab", "About").await?;
             page.wait_for_text(&format!("Kvorum {VERSION}")).await?;
+
+            // The licenses are a separate page, which isn't requested until it's opened.
             let link = page.find("link", "Licenses").await?;
             let address = link.prop("href").await?.expect("a link leads somewhere");
             let requests = page.take_requested_urls().await?;
-            assert!(!requests.contains(&address), "it is loaded before anybody asks for it");
+            assert!(
+                !requests.contains(&address),
+                "the licenses were loaded before they were needed"
+            );
             page.load_url(&address).await?;
             page.find("heading", &format!("Licenses of Kvorum {VERSION}")).await?;
             page.wait_for_text("wasm-bindgen 0.2").await?;
