@@ -42,11 +42,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_drawn_anew_and_known_by_its_digits() {
+    fn a_generated_token_matches_only_its_own_whole_secret() {
         let (one, other) = (Token::generate().unwrap(), Token::generate().unwrap());
-        assert!(one.secret().len() == 32 && one.matches(one.secret()));
-        assert!(
-            !one.matches(other.secret()) && !one.matches(&one.secret()[..31]) && !one.matches("")
-        );
+        assert_eq!(one.secret().len(), 32);
+
+        assert!(one.matches(one.secret()));
+        assert!(!one.matches(other.secret()));
+        assert!(!one.matches(&one.secret()[..31]));
+        assert!(!one.matches(""));
     }
 }

@@ -64,9 +64,10 @@ mod tests {
     use crate::http::tests::exchange;
 
     #[tokio::test]
-    async fn a_body_that_stalls_breaks_or_overflows_is_refused_and_its_connection_ends() {
+    async fn an_oversized_stalled_or_malformed_body_is_rejected_and_the_connection_closed() {
+        // The limit is 5 bytes. `exchange` fails unless the server closes the connection.
         let echo = |body: Body| read_with_limits(body, 5, Duration::from_millis(300));
-        for (rest, status) in [
+        for (framing_and_body, status) in [
             ("content-length: 5\r\n\r\nabcde", 200),
             ("content-length: 6\r\n\r\nabcdef", 413),
             ("content-length: 6\r\n\r\n", 413),
@@ -75,10 +76,13 @@ mod tests {
             ("transfer-encoding: chunked\r\n\r\n1\r\na\r\n", 408),
             ("transfer-encoding: chunked\r\n\r\n1\r\na\r\nx\r\n", 400),
         ] {
-            let request = format!("POST / HTTP/1.1\r\nhost: a\r\n{rest}");
+            let request = format!("POST / HTTP/1.1\r\nhost: a\r\n{framing_and_body}");
             let router = Router::new().route("/", post(echo));
             let answer = exchange(router, &request, Duration::ZERO).await;
-            assert!(answer.starts_with(&format!("HTTP/1.1 {status} ")), "{rest}: {answer}");
+            assert!(
+                answer.starts_with(&format!("HTTP/1.1 {status} ")),
+                "{framing_and_body}: {answer}"
+            );
         }
     }
 }

@@ -99,15 +99,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_parts_are_small_and_have_each_key_once() {
+    fn an_empty_store_dumps_no_chunks() {
         assert_eq!(Dump::new(Store::new()).next(), None);
+    }
+
+    #[test]
+    fn a_dump_is_split_by_size_without_skipping_or_repeating_keys() {
+        // Keys that differ only by a trailing NUL are adjacent, so they're the easiest to skip.
         let keys = ["\0", "a", "a\0", "a\0\0", "b", "ü"];
-        for (size, parts) in [(0, 1), (CHUNK_BYTES / 2, 3), (CHUNK_BYTES, 6)] {
-            let value = Value::new("x".repeat(size)).unwrap();
+        for (value_bytes, chunk_count) in [(0, 1), (CHUNK_BYTES / 2, 3), (CHUNK_BYTES, 6)] {
+            let value = Value::new("x".repeat(value_bytes)).unwrap();
             let entries = keys.map(|key| (Key::new(key).unwrap(), value.clone()));
             let dump: Vec<_> = Dump::new(with_entries(&Store::new(), &entries)).collect();
+
             let whole = Listing::Dump.of(keys.into_iter().map(|key| (key, value.as_str())));
-            assert_eq!((dump.len(), dump.concat()), (parts, whole.body + "\n"));
+            assert_eq!((dump.len(), dump.concat()), (chunk_count, whole.body + "\n"));
         }
     }
 }

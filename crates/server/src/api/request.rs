@@ -254,31 +254,31 @@ async fn parse_multipart(request: Request) -> Result<Parameters, CurlAnswer> {
 mod tests {
     use super::*;
 
-    fn pairs(body: &str) -> Result<Parameters, CurlAnswer> {
+    fn parse_text(body: &str) -> Result<Parameters, CurlAnswer> {
         parse_body(body.as_bytes())
     }
 
     #[test]
-    fn a_body_is_a_form_or_json() {
+    fn form_and_json_bodies_yield_the_same_parameters() {
         let expected =
             vec![("key".to_string(), "a b".to_string()), ("value".to_string(), "3".to_string())];
-        assert_eq!(pairs("key=a+b&value=3\n"), Ok(expected.clone()));
-        assert_eq!(pairs(r#"{"key": "a b", "value": 3}"#), Ok(expected));
-        assert_eq!(pairs(""), Ok(Vec::new()));
-        assert_eq!(pairs(r#"{"key": "a", "key": "b"}"#), pairs("key=a&key=b"));
-        assert_eq!(pairs("\u{feff}{\"key\":\"k\"}"), pairs("key=k"));
+        assert_eq!(parse_text("key=a+b&value=3\n"), Ok(expected.clone()));
+        assert_eq!(parse_text(r#"{"key": "a b", "value": 3}"#), Ok(expected));
+        assert_eq!(parse_text(""), Ok(Vec::new()));
+        assert_eq!(parse_text(r#"{"key": "a", "key": "b"}"#), parse_text("key=a&key=b"));
+        assert_eq!(parse_text("\u{feff}{\"key\":\"k\"}"), parse_text("key=k"));
     }
 
     #[test]
-    fn a_number_is_stored_as_it_was_typed() {
+    fn a_json_number_keeps_its_exact_spelling() {
         for number in ["1.10", "-0", "1e3", "12345678901234567890123", "0.1000000000000000055"] {
             let body = format!("{{\"value\": {number} }}");
-            assert_eq!(pairs(&body), Ok(vec![("value".to_string(), number.to_string())]));
+            assert_eq!(parse_text(&body), Ok(vec![("value".to_string(), number.to_string())]));
         }
     }
 
     #[tokio::test]
-    async fn a_form_can_come_in_parts() {
+    async fn a_multipart_form_is_parsed_unless_it_is_truncated() {
         let body = "--x\r\ncontent-disposition: form-data; name=\"key\"\r\n\r\na b\r\n\
             --x\r\ncontent-disposition: form-data; name=\"value\"\r\n\r\n1\r\n2\r\n--x--\r\n";
         let request = |body: &str| {
@@ -287,31 +287,40 @@ mod tests {
             parse_request(request.body(Body::from(body.to_string())).unwrap())
         };
         let pair = |a: &str, b: &str| (a.to_string(), b.to_string());
+
         let whole = request(body).await.unwrap();
         assert_eq!(whole.parameters, [pair("key", "a b"), pair("value", "1\r\n2")]);
+
+        // This cuts the body off in the middle of its second part.
         assert_eq!(request(&body[..70]).await.unwrap_err().status, 400);
     }
 
     #[test]
-    fn bad_json_is_named() {
+    fn each_kind_of_invalid_json_has_its_own_error() {
         assert_eq!(
-            pairs(r#"{"key": }"#),
+            parse_text(r#"{"key": }"#),
             Err(BodyError::InvalidJson { line: 1, column: 9 }.into())
         );
-        assert_eq!(pairs("[1]"), Err(BodyError::NotAnObject.into()));
+        assert_eq!(parse_text("[1]"), Err(BodyError::NotAnObject.into()));
         assert_eq!(
-            pairs(r#"{"key": ["a"]}"#),
+            parse_text(r#"{"key": ["a"]}"#),
             Err(BodyError::WrongType { parameter: "key".into() }.into())
         );
     }
 
     #[test]
-    fn half_a_character_is_never_replaced() {
-        assert_eq!(pairs(r#"{"key": "\ud83d"}"#), Err(BodyError::UnpairedSurrogate.into()));
+    fn an_unpaired_surrogate_in_json_is_rejected() {
+        assert_eq!(parse_text(r#"{"key": "\ud83d"}"#), Err(BodyError::UnpairedSurrogate.into()));
+    }
+
+    #[test]
+    fn a_utf16_body_is_decoded_unless_its_last_character_is_truncated() {
         for order in [u16::to_le_bytes, u16::to_be_bytes] {
             for form in ["key=😀", "\u{feff}key=😀"] {
                 let body: Vec<u8> = form.encode_utf16().flat_map(order).collect();
-                assert_eq!(parse_body(&body), pairs("key=😀"));
+                assert_eq!(parse_body(&body), parse_text("key=😀"));
+
+                // The emoji takes four bytes.
                 for lost in 1..4 {
                     assert_eq!(
                         parse_body(&body[..body.len() - lost]),
@@ -334,7 +343,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn letters_of_another_charset_are_refused() {
+    async fn an_unsupported_charset_is_accepted_only_for_ascii_text() {
         for (charset, form, is_accepted) in [
             ("ISO-8859-1", "key=%E4", true),
             ("\"UTF-8\"", "key=%C3%A4", true),
@@ -344,6 +353,7 @@ mod tests {
         ] {
             let kind = format!("application/x-www-form-urlencoded; charset={charset}");
             let request = Request::post("/get").header(CONTENT_TYPE, kind).body(Body::from(form));
+
             assert_eq!(
                 parse_request(request.unwrap()).await.is_ok(),
                 is_accepted,

@@ -68,10 +68,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_found_where_it_listens() {
+    fn a_server_on_one_address_advertises_that_address() {
         let listens: SocketAddr = "192.168.1.7:8080".parse().unwrap();
         assert_eq!(of_network(listens), ["http://192.168.1.7:8080/"]);
         assert_eq!(of_host(listens, "ab"), "http://192.168.1.7:8080/#host=ab");
+    }
+
+    #[test]
+    fn a_server_on_all_interfaces_advertises_localhost_only_to_the_host() {
         let everywhere: SocketAddr = "0.0.0.0:8080".parse().unwrap();
         assert_eq!(of_host(everywhere, "ab"), "http://localhost:8080/#host=ab");
         assert!(
@@ -82,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_fits_a_terminal() {
+    fn the_qr_code_is_at_most_20_lines_tall() {
         let code = code("http://192.168.100.200:8080/").unwrap();
         assert!(code.lines().count() <= 20, "{}", code.lines().count());
     }

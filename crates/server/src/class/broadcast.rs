@@ -142,27 +142,33 @@ fn replace_if_new<T: ?Sized>(last_sent: &mut Option<Arc<T>>, current: &Arc<T>) -
 mod tests {
     use super::*;
 
-    fn news(run: Option<&str>, lines: &str, events: u64) -> RunUpdate {
+    fn update(run: Option<&str>, lines: &str, events: u64) -> RunUpdate {
         let position = Position { events, at: 0, done: None, digest: 0, playing: true, speed: 0 };
         RunUpdate { run: run.map(ToString::to_string), lines: lines.to_string(), position }
     }
 
     #[test]
-    fn whoever_is_slow_gets_all_actions_and_the_last_position() {
-        let (mut now, mut cursor) = (Broadcast::default(), BroadcastCursor::default());
-        assert_eq!(cursor.catch_up(&now), [ToParticipant::Class(ClassView::default())]);
-        now.update_run(news(Some("run"), "", 1));
-        now.update_run(news(None, "a\n", 2));
-        let shows = |news| vec![ToParticipant::Shows(news)];
-        assert_eq!(cursor.catch_up(&now), shows(news(Some("run"), "a\n", 2)));
-        assert_eq!(cursor.catch_up(&now), []);
-        now.update_run(news(None, "b\n", 3));
-        now.update_run(news(None, "", 4));
-        now.update_run(news(None, "c\n", 5));
-        assert_eq!(cursor.catch_up(&now), shows(news(None, "b\nc\n", 5)));
-        now.update_run(news(Some("other"), "", 1));
-        assert_eq!(cursor.catch_up(&now), shows(news(Some("other"), "", 1)));
-        let first = BroadcastCursor::default().catch_up(&now).remove(0);
-        assert_eq!(first, ToParticipant::Shows(news(Some("other"), "", 1)), "a late comer");
+    fn a_slow_participant_catches_up_with_all_actions_and_the_latest_position() {
+        let (mut broadcast, mut cursor) = (Broadcast::default(), BroadcastCursor::default());
+        assert_eq!(cursor.catch_up(&broadcast), [ToParticipant::Class(ClassView::default())]);
+
+        // A run and its first action arrive as one update, and only once.
+        broadcast.update_run(update(Some("run"), "", 1));
+        broadcast.update_run(update(None, "a\n", 2));
+        let shows = |update| vec![ToParticipant::Shows(update)];
+        assert_eq!(cursor.catch_up(&broadcast), shows(update(Some("run"), "a\n", 2)));
+        assert_eq!(cursor.catch_up(&broadcast), []);
+
+        // Three missed updates are merged.
+        broadcast.update_run(update(None, "b\n", 3));
+        broadcast.update_run(update(None, "", 4));
+        broadcast.update_run(update(None, "c\n", 5));
+        assert_eq!(cursor.catch_up(&broadcast), shows(update(None, "b\nc\n", 5)));
+
+        // A new run replaces the old actions, even for someone who joins later.
+        broadcast.update_run(update(Some("other"), "", 1));
+        assert_eq!(cursor.catch_up(&broadcast), shows(update(Some("other"), "", 1)));
+        let first = BroadcastCursor::default().catch_up(&broadcast).remove(0);
+        assert_eq!(first, ToParticipant::Shows(update(Some("other"), "", 1)), "a late comer");
     }
 }

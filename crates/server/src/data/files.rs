@@ -414,7 +414,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_sync_that_is_not_supported_becomes_a_plain_one_and_a_failed_one_does_not() {
+    fn sync_falls_back_to_fsync_only_if_a_full_sync_is_unsupported() {
         let file = tempfile::tempfile().unwrap();
         assert!(sync(&file, |_| Err(Errno::NOTSUP.into())).is_ok());
         assert!(sync(&file, |_| Err(Errno::IO.into())).is_err());

@@ -204,35 +204,41 @@ mod tests {
 
     use super::*;
 
-    fn refused(pairs: &[(&'static str, &str)]) -> bool {
-        is_refused(Access::ThisMachine, pairs)
-    }
-
-    fn is_refused(access: Access, pairs: &[(&'static str, &str)]) -> bool {
+    fn is_rejected(access: Access, headers: &[(&'static str, &str)]) -> bool {
         let pair = |(name, value): &(&'static str, &str)| {
             (name.parse::<axum::http::HeaderName>().unwrap(), value.parse().unwrap())
         };
-        rejection_reason(access, &pairs.iter().map(pair).collect()).is_some()
+        rejection_reason(access, &headers.iter().map(pair).collect()).is_some()
     }
 
     #[test]
-    fn programs_and_the_own_page_are_answered() {
-        assert!(!refused(&[("host", "localhost:8080")]));
-        assert!(!refused(&[("host", "[::1]:8081")]));
+    fn local_clients_and_the_apps_own_origin_are_accepted() {
+        assert!(!is_rejected(Access::ThisMachine, &[("host", "localhost:8080")]));
+        assert!(!is_rejected(Access::ThisMachine, &[("host", "[::1]:8081")]));
+
+        // Trunk's development proxy forwards the host that the browser asked for.
         let trunk = [("host", "127.0.0.1"), (FORWARDED_HOST, "localhost:8080")];
-        assert!(!refused(&trunk));
+        assert!(!is_rejected(Access::ThisMachine, &trunk));
+
         let origin = ("origin", "http://localhost:8080");
-        assert!(!refused(&[trunk[0], trunk[1], origin, ("sec-fetch-site", "same-origin")]));
+        assert!(!is_rejected(
+            Access::ThisMachine,
+            &[trunk[0], trunk[1], origin, ("sec-fetch-site", "same-origin")]
+        ));
     }
 
     #[test]
-    fn a_class_is_found_by_its_address_in_numbers() {
-        let refused = |pairs: &[(&'static str, &str)]| is_refused(Access::Network, pairs);
+    fn network_access_accepts_an_ip_address_but_no_foreign_host_or_origin() {
         let host = ("host", "192.168.1.7:8080");
-        assert!(!refused(&[host, ("origin", "http://192.168.1.7:8080")]));
-        assert!(refused(&[host, ("origin", "http://evil.example")]));
-        assert!(refused(&[("host", "evil.example:8080"), ("origin", "http://evil.example:8080")]));
-        assert!(is_refused(Access::ThisMachine, &[host]));
+        assert!(!is_rejected(Access::Network, &[host, ("origin", "http://192.168.1.7:8080")]));
+        assert!(is_rejected(Access::Network, &[host, ("origin", "http://evil.example")]));
+        assert!(is_rejected(
+            Access::Network,
+            &[("host", "evil.example:8080"), ("origin", "http://evil.example:8080")]
+        ));
+
+        // Without network access, the same address is rejected.
+        assert!(is_rejected(Access::ThisMachine, &[host]));
     }
 
     #[tokio::test]
@@ -244,13 +250,16 @@ mod tests {
         let address = listener.local_addr().unwrap();
         let service = router.into_make_service_with_connect_info::<SocketAddr>();
         tokio::spawn(async { axum::serve(listener, service).await });
+
         let client = |site: &str, mode: &str, destination: &str| {
             Client::new(address)
                 .with_header("sec-fetch-site", site)
                 .with_header("sec-fetch-mode", mode)
                 .with_header("sec-fetch-dest", destination)
         };
+
         for site in ["cross-site", "same-site"] {
+            // A link to the app leads to a confirmation page.
             for request in ["GET /", "GET /?lesson=who-leads", "GET /index.html", "GET /open"] {
                 let mut link = client(site, "navigate", "document");
                 let response = link.fetch_async(request, b"").await.unwrap();
@@ -258,6 +267,8 @@ mod tests {
                 assert_eq!(response.header("cross-origin-opener-policy"), Some("same-origin"));
                 assert!(response.into_text().contains("Open this link in Kvorum?"), "{request}");
             }
+
+            // The API, WebSockets, frames, and images are forbidden.
             for (request, mode, destination) in [
                 ("GET /set?key=a&value=b", "navigate", "document"),
                 ("GET /dump", "navigate", "document"),
@@ -273,9 +284,13 @@ mod tests {
                 assert_eq!(response.status, 403, "{request} as {destination}");
             }
         }
+
+        // So is a link that uses DNS rebinding.
         let mut rebound = client("cross-site", "navigate", "document")
             .with_header(FORWARDED_HOST, "evil.example");
         assert_eq!(rebound.fetch_async("GET /", b"").await.unwrap().status, 403);
+
+        // Confirming navigates from the same origin, which reaches the app.
         let mut confirmed = client("same-origin", "navigate", "document");
         assert_eq!(
             confirmed.fetch_async("GET /", b"").await.unwrap().into_text(),
@@ -284,16 +299,34 @@ mod tests {
     }
 
     #[test]
-    fn pages_of_other_sites_are_refused() {
-        assert!(refused(&[("host", "evil.example:8081")]), "DNS rebinding");
-        assert!(refused(&[("host", "127.0.0.1"), (FORWARDED_HOST, "evil.example:8080")]));
-        assert!(refused(&[("host", "localhost:8080"), ("origin", "http://evil.example")]));
-        assert!(refused(&[("host", "localhost:8080"), ("origin", "http://localhost:3000")]));
-        assert!(refused(&[("host", "localhost:8080"), ("origin", "null")]));
+    fn foreign_hosts_and_origins_are_rejected() {
         assert!(
-            refused(&[("host", "localhost:8080"), ("sec-fetch-site", "cross-site")]),
+            is_rejected(Access::ThisMachine, &[("host", "evil.example:8081")]),
+            "DNS rebinding"
+        );
+        assert!(is_rejected(
+            Access::ThisMachine,
+            &[("host", "127.0.0.1"), (FORWARDED_HOST, "evil.example:8080")]
+        ));
+        assert!(is_rejected(
+            Access::ThisMachine,
+            &[("host", "localhost:8080"), ("origin", "http://evil.example")]
+        ));
+        assert!(is_rejected(
+            Access::ThisMachine,
+            &[("host", "localhost:8080"), ("origin", "http://localhost:3000")]
+        ));
+        assert!(is_rejected(
+            Access::ThisMachine,
+            &[("host", "localhost:8080"), ("origin", "null")]
+        ));
+        assert!(
+            is_rejected(
+                Access::ThisMachine,
+                &[("host", "localhost:8080"), ("sec-fetch-site", "cross-site")]
+            ),
             "an image"
         );
-        assert!(refused(&[("host", "localhost.evil.example")]));
+        assert!(is_rejected(Access::ThisMachine, &[("host", "localhost.evil.example")]));
     }
 }

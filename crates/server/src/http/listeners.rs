@@ -165,10 +165,11 @@ mod tests {
 
     /// Linux itself refuses to share the port, so only the probe can be tested here.
     #[tokio::test]
-    async fn a_wildcard_notices_a_program_on_loopback() {
+    async fn a_wildcard_address_is_in_use_while_its_port_is_bound_on_loopback() {
         let other = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let wildcard = (Ipv4Addr::UNSPECIFIED, other.local_addr().unwrap().port()).into();
         assert!(is_in_use(wildcard).await);
+
         drop(other);
         assert!(!is_in_use(wildcard).await);
     }

@@ -116,21 +116,25 @@ mod tests {
     use std::time::Duration;
 
     use axum::Router;
+    use expect_test::expect;
 
     use crate::http::tests::exchange;
 
     #[tokio::test]
-    async fn a_request_that_cannot_be_read_is_answered_in_words() {
+    async fn an_unparsable_request_gets_a_response_that_explains_why() {
         let long =
             format!("GET /set?key=k&value={} HTTP/1.1\r\nhost: a\r\n\r\n", "v".repeat(70_000));
-        for (request, status, words) in [
-            (&*long, "414", "--data"),
-            ("what is this?\r\n\r\n", "400", "this request is malformed"),
-        ] {
+        let too_long = expect![""];
+        let malformed = expect![""];
+
+        for (request, status, explanation) in
+            [(&*long, "414", too_long), ("what is this?\r\n\r\n", "400", malformed)]
+        {
             let answer = exchange(Router::new(), request, Duration::ZERO).await;
+
             let (head, body) = answer.split_once("\r\n\r\n").unwrap();
             assert!(head.starts_with(&format!("HTTP/1.1 {status} ")), "{answer}");
-            assert!(body.contains(words), "{answer}");
+            explanation.assert_eq(body);
             assert!(head.contains(&format!("content-length: {}", body.len())), "{answer}");
         }
     }

@@ -185,20 +185,27 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn an_idle_connection_is_closed_but_neither_a_slow_answer_nor_a_slow_reader() {
-        const BYTES: usize = 20_000_000;
+    async fn an_idle_connection_is_closed() {
         assert_eq!(exchange(Router::new(), "", Duration::ZERO).await, "");
+    }
+
+    #[tokio::test]
+    async fn a_slow_handler_and_a_slow_reader_do_not_count_as_idle() {
+        // More than the socket buffers hold, so the server has to wait for the reader.
+        const BYTES: usize = 20_000_000;
         let slow = async || {
             sleep(2 * IDLE_TIMEOUT).await;
             "x".repeat(BYTES)
         };
         let router = Router::new().route("/", get(slow));
+
         let answer = exchange(router, "GET / HTTP/1.1\r\nhost: a\r\n\r\n", 5 * IDLE_TIMEOUT).await;
         assert_eq!(answer.split_once("\r\n\r\n").unwrap().1.len(), BYTES);
     }
 
     #[tokio::test]
     async fn a_response_is_freed_if_its_client_stops_reading() {
+        // The response holds a sender, so the channel closes once the response is dropped.
         let (guard, mut is_freed) = mpsc::channel::<()>(1);
         let weak_guard = guard.downgrade();
         let endless_response = move || {

@@ -111,16 +111,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_browser_says_whether_it_takes_gzip() {
-        let takes = |line: &str| {
+    fn gzip_is_accepted_only_if_listed_with_a_nonzero_quality() {
+        let allows_gzip = |line: &str| {
             accepts_gzip(&[(header::ACCEPT_ENCODING, line.parse().unwrap())].into_iter().collect())
         };
-        assert!(takes("gzip, deflate") && takes("br;q=1.0, gzip;q=0.8"));
-        assert!(!takes("br") && !takes("gzip;q=0, br") && !accepts_gzip(&HeaderMap::new()));
+
+        assert!(allows_gzip("gzip, deflate"));
+        assert!(allows_gzip("br;q=1.0, gzip;q=0.8"));
+
+        assert!(!allows_gzip("br"));
+        assert!(!allows_gzip("gzip;q=0, br"));
+        assert!(!accepts_gzip(&HeaderMap::new()));
     }
 
     #[test]
-    fn what_is_no_archive_is_refused() {
+    fn an_invalid_zip_archive_is_rejected() {
         assert!(EmbeddedPage::from_zip(b"PK and more").is_err());
     }
 }

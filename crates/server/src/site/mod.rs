@@ -201,17 +201,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_has_one_place_to_say_so() {
+    fn index_html_has_exactly_one_backend_placeholder() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../index.html");
         assert_eq!(std::fs::read_to_string(page).unwrap().matches(NO_HUB).count(), 1);
+    }
+
+    #[test]
+    fn a_missing_site_folder_is_rejected() {
         assert!(Site::of_folder(Path::new("/nowhere")).is_err());
     }
 
     #[test]
-    fn only_a_name_by_content_stands_for_ever() {
+    fn content_hashes_are_recognized_in_file_names() {
         for path in ["/kvorum-da02911720113813_bg.wasm", "/observed-e1dfe0334adbf28.css"] {
             assert!(has_content_hash(path), "{path}");
         }
+
         for path in ["/", "/index.html", "/service-worker.js", "/icon-512.png", "/kvorum-later.js"]
         {
             assert!(!has_content_hash(path), "{path}");
@@ -225,9 +230,10 @@ mod tests {
         }
     }
 
-    /// The same page in a folder and in an archive gives the same answers.
+    /// The server fills in the page's backend, and only existing files with a content hash are
+    /// cached for good.
     #[tokio::test]
-    async fn a_page_is_served_from_a_folder_and_from_the_program() {
+    async fn a_folder_and_an_embedded_archive_serve_the_same_responses() {
         let files = [("index.html", NO_HUB), ("a-0123456789abcdef.css", "a { color: red }")];
         let folder = tempfile::tempdir().unwrap();
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
@@ -237,13 +243,15 @@ mod tests {
             archive.write_all(text.as_bytes()).unwrap();
         }
         let archive = archive.finish().unwrap().into_inner();
+
         for (from, site) in
-            [("folder", Site::of_folder(folder.path())), ("program", Site::inside(&archive))]
+            [("folder", Site::of_folder(folder.path())), ("archive", Site::inside(&archive))]
         {
             let router = site.unwrap().into_router_for(Backend::Hub);
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             let address = listener.local_addr().unwrap();
             tokio::spawn(async { axum::serve(listener, router).await });
+
             for (name, caching, kind, text) in [
                 ("", "no-cache", "text/html; charset=utf-8", &*NO_HUB.replace("none", "here")),
                 (files[1].0, "max-age=31536000, immutable", "text/css", files[1].1),
@@ -252,6 +260,7 @@ mod tests {
                 for encoding in ["gzip", "identity"] {
                     let mut client = Client::new(address).with_header("accept-encoding", encoding);
                     let answer = client.fetch_async(&format!("GET /{name}"), b"").await.unwrap();
+
                     let header = |name: &str| answer.header(name).unwrap_or_default();
                     assert_eq!(header("cache-control"), caching, "{name} of the {from}");
                     assert_eq!(header("content-type"), kind, "{name} of the {from}");

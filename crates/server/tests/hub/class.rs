@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
+use expect_test::expect;
 use futures_util::SinkExt;
 use kvorum_hub_protocol::{
     ClassQuestion, Command, FromHub, FromPage, FromParticipant, LIMITS, OfferedRun, PageMessage,
@@ -15,12 +16,12 @@ use test_server::{Client, HostTab, Participant, http_get, join_message};
 use tokio::net::TcpListener;
 use tokio_tungstenite::tungstenite::Message;
 
-/// A hub with a class, and its host's token.
-async fn class() -> (SocketAddr, String) {
-    class_with(None).await
+/// Starts a server with a class, and returns its address and the host's token.
+async fn start_class() -> (SocketAddr, String) {
+    start_class_with(None).await
 }
 
-pub(crate) async fn class_with(data: Option<DataFolder>) -> (SocketAddr, String) {
+pub(crate) async fn start_class_with(data: Option<DataFolder>) -> (SocketAddr, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let token = data.as_ref().and_then(DataFolder::token).unwrap_or(Token::generate().unwrap());
@@ -37,21 +38,26 @@ pub(crate) async fn class_with(data: Option<DataFolder>) -> (SocketAddr, String)
 }
 
 #[tokio::test]
-async fn participants_see_what_the_host_shows_and_ask_its_cluster() {
-    let (hub, token) = class().await;
+async fn participants_mirror_the_hosts_cluster_and_send_requests_to_it() {
+    let (hub, token) = start_class().await;
     let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     assert_eq!(anna.receive().await, Ok(ToParticipant::Welcome { client: Some(1) }));
+
+    // Anna sees the host's action.
     host.playground.apply(Input::Console("kill n3".to_string())).unwrap();
     host.send_update().await;
     let digest = host.playground.digest();
     anna.receive_until(|anna| anna.mirror.digest() == digest).await;
 
+    // Her write runs in the host's tab.
     anna.send_version_2_set("city", "Oslo").await;
     host.respond_to_next_request().await;
     assert_eq!(anna.wait_for_response().await, (200, r#"{"status":"success"}"#.to_string()));
     let done = host.playground.recording().actions.last().unwrap().action.to_string();
-    assert_eq!(done, "as c1 set city Oslo", "as its own client, whatever it says");
+    assert_eq!(done, "as c1 set city Oslo", "the server assigns the client");
+
+    // Both she and a latecomer see the result.
     host.send_update().await;
     let digest = host.playground.digest();
     let mut late = Participant::join(hub, "Ben").await;
@@ -63,16 +69,20 @@ async fn participants_see_what_the_host_shows_and_ask_its_cluster() {
 }
 
 #[tokio::test]
-async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
-    let (hub, token) = class().await;
+async fn the_server_runs_the_class_while_the_host_is_away() {
+    let (hub, token) = start_class().await;
     let mut anna = Participant::join(hub, "Anna").await;
     anna.receive_until(|anna| anna.mirror.instant().events > 0).await;
+
     let host = HostTab::host_class(hub, &token).await;
     let digest = host.playground.digest();
     anna.receive_until(|anna| anna.mirror.digest() == digest).await;
+
     drop(host);
     anna.send_version_2_set("city", "Oslo").await;
     assert_eq!(anna.wait_for_response().await.0, 200);
+
+    // The host's next tab gets the run, including Anna's write.
     let mut other = HostTab::connect(hub).await;
     other.send(FromPage::Offer { brings: OfferedRun::Nothing, token: token.clone() }).await;
     let FromHub::Host(Some(run)) = other.receive().await else { panic!("the run of the class") };
@@ -81,18 +91,23 @@ async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
 
 /// Otherwise the running cluster would give the answer away.
 #[tokio::test]
-async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
-    let (hub, token) = class().await;
+async fn the_cluster_waits_for_an_absent_host_during_a_lesson_question() {
+    let (hub, token) = start_class().await;
     let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
+
     let choices = ["n1", "n2"].map(ToString::to_string);
     host.send_class_command(Command::put("Who leads next?", &choices, true).unwrap()).await;
     anna.receive_until(|anna| anna.class.question.is_some() && anna.class.has_host).await;
     let played = format!("#: played {} ", host.playground.instant().events);
+
     drop(host);
     anna.receive_until(|anna| !anna.class.has_host).await;
     let (status, why) = anna.request_and_wait("set city Oslo").await;
-    assert!(status == 503 && why.contains("waiting for the host"), "{status} {why}");
+    assert_eq!(status, 503, "{why}");
+    expect![""].assert_eq(&why);
+
+    // The returning host finds the run at the same event.
     let mut back = HostTab::connect(hub).await;
     back.send(FromPage::Offer { brings: OfferedRun::Nothing, token }).await;
     let FromHub::Host(Some(run)) = back.receive().await else { panic!("the run of the class") };
@@ -100,16 +115,24 @@ async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
 }
 
 #[tokio::test]
-async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
-    let (hub, token) = class().await;
+async fn a_participant_can_send_only_key_value_requests() {
+    let (hub, token) = start_class().await;
     let mut anna = Participant::join(hub, "Anna").await;
     let done = (200, r#"{"status":"success"}"#.to_string());
-    // The hub plays the run itself.
+
+    // Without a host, the server runs the cluster itself.
     assert_eq!(anna.request_and_wait("set city Oslo").await, done);
     assert_eq!(anna.request_and_wait("cas city Oslo Rome").await, done);
-    for (line, status) in [("kill n1", 400), ("wait 1s", 400), ("as c9 set city Oslo", 403)] {
-        let (refused, why) = anna.request_and_wait(line).await;
-        assert!(refused == status && why.starts_with("participants "), "{line}: {refused} {why}");
+
+    // Faults, waiting, another client's name, and a second line are all rejected.
+    for (line, expected_status, reason) in [
+        ("kill n1", 400, expect![""]),
+        ("wait 1s", 400, expect![""]),
+        ("as c9 set city Oslo", 403, expect![""]),
+    ] {
+        let (status, body) = anna.request_and_wait(line).await;
+        assert_eq!(status, expected_status, "{line}: {body}");
+        reason.assert_eq(&body);
     }
     assert_eq!(anna.request_and_wait("set a b\nkill n1").await.0, 400);
 
@@ -117,6 +140,7 @@ async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
     // The hub repeats Anna's write in the run that the host has brought.
     host.respond_to_next_request().await;
     assert_eq!(host.playground.keys(), ["city"]);
+
     anna.send(FromParticipant::Request("delete city".to_string())).await;
     host.respond_to_next_request().await;
     assert_eq!(anna.wait_for_response().await, done);
@@ -126,11 +150,12 @@ async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
 
 #[tokio::test]
 async fn a_question_is_counted_and_revealed() {
-    let (hub, token) = class().await;
+    let (hub, token) = start_class().await;
     let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     let mut ben = Participant::join(hub, "Ben").await;
     host.wait_for_class_view(|view| view.people.len() == 2).await;
+
     let choices = ["n1", "n2"].map(ToString::to_string);
     host.send_class_command(Command::put("Who leads?", &choices, false).unwrap()).await;
     for (participant, choice) in [(&mut anna, 0), (&mut ben, 1)] {
@@ -138,7 +163,8 @@ async fn a_question_is_counted_and_revealed() {
         participant.send(FromParticipant::Answer { question: 1, choice }).await;
     }
     let view = host.wait_for_class_view(|view| view.counts() == (2, 2)).await;
-    assert_eq!(view.class.question.unwrap().tally, None, "the host does not see it either");
+    assert_eq!(view.class.question.unwrap().tally, None, "the tally is hidden even from the host");
+
     host.send_class_command(Command::Reveal).await;
     host.send_class_command(Command::Right { choice: 1, because: None }).await;
     let is_shown = |question: &ClassQuestion| {
@@ -148,8 +174,10 @@ async fn a_question_is_counted_and_revealed() {
 }
 
 #[tokio::test]
-async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
-    let (hub, token) = class().await;
+async fn only_the_token_holder_can_host_restrict_or_end_a_class() {
+    let (hub, token) = start_class().await;
+
+    // With a wrong token, a page can't host, take over, or end the class.
     let mut stranger = HostTab::connect(hub).await;
     stranger.send(FromPage::Offer { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
     assert_eq!(stranger.receive().await, FromHub::Hosted);
@@ -157,6 +185,7 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
     assert_eq!(stranger.receive().await, FromHub::Hosted);
     stranger.send_class_command(Command::End).await;
 
+    // The real host can switch requests off...
     let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     host.send_class_command(Command::MayAsk(RequestPolicy::Never)).await;
@@ -166,6 +195,8 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
         anna.wait_for_response().await,
         (403, "the host has switched requests off".to_string())
     );
+
+    // ...and end the class.
     host.send_class_command(Command::End).await;
     let ended = loop {
         match anna.receive().await {
@@ -174,29 +205,34 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
             Err(_) => break false,
         }
     };
-    assert!(ended, "it is told, and not only sent away");
+    assert!(ended, "Anna is notified before the connection closes");
 }
 
 #[tokio::test]
-async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
-    let (hub, token) = class().await;
+async fn a_misbehaving_participant_is_disconnected_without_affecting_the_class() {
+    let (hub, token) = start_class().await;
     let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
+
+    // Answering before joining, using a newer version, and sending a malformed message. The first
+    // two bytes of a message are its version.
     let answer = write(&FromParticipant::Answer { question: 1, choice: 0 });
     let mut later = answer.clone();
     later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
     for (messages, reason) in [
-        (vec![answer.clone()], "hasn't joined the class"),
-        (vec![later], "different versions"),
-        (vec![[&answer[..2], &[200, 200]].concat()], "damaged"),
+        (vec![answer.clone()], expect![""]),
+        (vec![later], expect![""]),
+        (vec![[&answer[..2], &[200, 200]].concat()], expect![""]),
     ] {
         let mut other = Participant::connect(hub).await;
         for message in messages {
             other.socket.send(Message::Binary(message.into())).await.unwrap();
         }
         let end = other.receive().await.unwrap_err();
-        assert!(end.contains(reason), "{end}");
+        reason.assert_eq(&end);
     }
+
+    // Sending too many messages. The connection may be reset before the reason arrives.
     let mut flood = Participant::join(hub, "Flood").await;
     for _ in 0..=2 * LIMITS.participant_messages {
         // The connection may have ended already.
@@ -208,10 +244,13 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
         }
     };
     assert!(end.is_empty() || end.contains("messages in a second"), "{end}");
+
+    // Sending a message of 1 MiB.
     let mut large = Participant::connect(hub).await;
     let _ = large.socket.send(Message::Binary(vec![0; 1 << 20].into())).await;
     assert!(large.receive().await.is_err());
 
+    // Anna still follows the host.
     host.playground.apply(Input::Console("kill n3".to_string())).unwrap();
     host.send_update().await;
     let digest = host.playground.digest();
@@ -226,40 +265,44 @@ async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (u16, Vec<ToPart
     let (status, body) = (answer.status, answer.body);
     let messages = if status == 200 { split(&body).unwrap() } else { Vec::new() };
     let read = |message| read(message, LIMITS.host_message_bytes).unwrap();
-    let heard = messages.into_iter().map(read).collect();
-    (status, heard)
+    let received = messages.into_iter().map(read).collect();
+    (status, received)
 }
 
 #[tokio::test]
-async fn a_page_without_a_websocket_polls() {
-    let (hub, _) = class().await;
-    let (_, mut heard) = poll(hub, &[join_message("Anna", "Anna")]).await;
-    while heard.len() < 3 {
-        heard.extend(poll(hub, &[]).await.1);
+async fn a_participant_can_join_by_polling() {
+    let (hub, _) = start_class().await;
+    let (_, mut received) = poll(hub, &[join_message("Anna", "Anna")]).await;
+    while received.len() < 3 {
+        received.extend(poll(hub, &[]).await.1);
     }
-    assert_eq!(heard[0], ToParticipant::Welcome { client: Some(1) });
+
+    assert_eq!(received[0], ToParticipant::Welcome { client: Some(1) });
     assert!(
-        heard
+        received
             .iter()
             .any(|message| matches!(message, ToParticipant::Shows(news) if news.run.is_some()))
     );
+
+    // Joining again on the same polling connection isn't an HTTP error.
     let (status, _) = poll(hub, &[join_message(&"x".repeat(100), "")]).await;
-    assert_eq!(status, 200, "another name, and the same participant");
+    assert_eq!(status, 200);
 }
 
 #[tokio::test]
-async fn the_page_is_served_and_says_that_there_is_a_class() {
-    let (hub, _) = class().await;
+async fn a_class_server_serves_the_app_in_class_mode_and_the_store_api() {
+    let (hub, _) = start_class().await;
     let (status, page) = http_get(hub, "/").await;
     assert!(status == 200 && page.contains(r#"name="kvorum-hub" content="class""#));
+
     assert_eq!(http_get(hub, "/assets/icons/favicon.svg").await.0, 200);
     assert_eq!(http_get(hub, "/nothing.html").await.0, 404);
-    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "a terminal of the host");
+    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "a local HTTP client");
 }
 
 #[tokio::test]
 async fn a_participant_who_is_waiting_for_a_client_gets_one_when_another_leaves() {
-    let (hub, _) = class().await;
+    let (hub, _) = start_class().await;
     let mut seated = Vec::new();
     for number in 1..=100 {
         let mut participant = Participant::join(hub, &format!("Student {number}")).await;
@@ -269,10 +312,13 @@ async fn a_participant_who_is_waiting_for_a_client_gets_one_when_another_leaves(
         );
         seated.push(participant);
     }
+
+    // All 100 clients are taken, so a latecomer can only watch.
     let mut late = Participant::join(hub, "Late").await;
     assert_eq!(late.receive().await, Ok(ToParticipant::Welcome { client: None }));
     assert_eq!(late.request_and_wait("set city Oslo").await.0, 403);
 
+    // The student with client 7 leaves.
     drop(seated.remove(6));
     let welcome = async {
         while late.receive().await.unwrap() != (ToParticipant::Welcome { client: Some(7) }) {}

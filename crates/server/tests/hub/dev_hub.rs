@@ -10,13 +10,14 @@ const RUN: &str =
     "# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 program \"({ start(node) {} })\"\n";
 
 #[tokio::test]
-async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
+async fn the_dev_server_serves_requests_and_keeps_a_program_that_it_cannot_run() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_dev-hub"));
     let mut server = Server::start(command.stdin(Stdio::piped()));
     let hub = server.wait_for_first_line().split_once("http://").unwrap().1.parse().unwrap();
     assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200);
     assert_eq!(http_get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
 
+    // A page hands over a run whose nodes use a JavaScript program.
     let mut page = HostTab::connect(hub).await;
     page.offer_to_host(OfferedRun::Nothing).await;
     let position = Position::of(&page.playground);
@@ -26,6 +27,7 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
         position,
     }))
     .await;
+
     page.send(FromPage::Leave).await;
     // The hub takes the messages of one page in order, so this answer shows that it has taken the
     // run back.
@@ -33,11 +35,12 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     let FromHub::Host(Some(run)) = page.receive().await else { panic!("the hub has no run") };
     assert!(run.text.contains("start(node)"), "the run is lost: {}", run.text);
 
+    // Without a page, nothing can run the program, so requests fail.
     page.send(FromPage::Leave).await;
-    let mut asking = tokio::spawn(http_get(hub, "/get?key=a"));
+    let mut pending_request = tokio::spawn(http_get(hub, "/get?key=a"));
     let (status, body) = loop {
         tokio::select! {
-            answer = &mut asking => break answer.unwrap(),
+            answer = &mut pending_request => break answer.unwrap(),
             FromHub::Ask { ticket, .. } = page.receive() => {
                 page.send(FromPage::Declined { ticket }).await
             }
@@ -46,6 +49,6 @@ async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     assert_eq!(status, 503, "{body}");
     assert!(body.contains("JavaScript engine is still being built"), "{body}");
 
-    // Waiting closes its input.
+    // `wait` closes the server's standard input, which makes it exit.
     assert!(server.child.wait().unwrap().success());
 }

@@ -14,11 +14,11 @@ use tempfile::{TempDir, tempdir};
 use test_server::{FollowerTab, HostTab, http_get};
 use tokio::net::TcpListener;
 
-use crate::restart::{crashed, open, value};
-use crate::store::expect;
-use crate::support::hub_with;
+use crate::restart::{copy_as_if_crashed, open_data, value_response};
+use crate::store::assert_responses;
+use crate::support::{get_json, start_server_with};
 
-fn after(lines: &[&str]) -> Playground {
+fn playground_after(lines: &[&str]) -> Playground {
     let mut playground = Playground::new(5, 1);
     for line in lines {
         playground.apply(Input::Console(line.to_string())).unwrap();
@@ -27,8 +27,8 @@ fn after(lines: &[&str]) -> Playground {
     playground
 }
 
-/// A folder of version 1, in which a page has played this run up to a position.
-fn older_folder(playground: &Playground, position: Position) -> TempDir {
+/// Creates a folder with a version 1 journal, in which the run has reached `position`.
+fn version_1_folder(playground: &Playground, position: Position) -> TempDir {
     let state = json!({ "position": position, "has_writes": true });
     let body = format!("{state}\n{}", playground.saved_run());
     let header = format!("#= {} {}", body.len(), Digest::of(body.as_bytes()));
@@ -40,28 +40,33 @@ fn older_folder(playground: &Playground, position: Position) -> TempDir {
 }
 
 #[tokio::test]
-async fn no_page_plays_or_delays_a_store_and_each_sees_what_the_others_do() {
+async fn tabs_follow_a_store_without_hosting_or_blocking_it() {
     let bind = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
     let store = Some(StoreListener { listener: bind().await, token: None });
     let listeners = Listeners { store, ..bind().await.into() };
     let hub = listeners.page.local_addr().unwrap();
     tokio::spawn(kvorum_server::serve(listeners, Audience::Terminals, None));
+
+    // A page that offers to host is turned down.
     let mut older = HostTab::connect(hub).await;
     older.send(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
     assert_eq!(older.receive().await, FromHub::Hosted);
+
+    // One tab reads nothing for now, which holds up neither a client nor the other tab.
     let (mut one, mut frozen) =
         (FollowerTab::connect(hub).await.unwrap(), FollowerTab::connect(hub).await.unwrap());
     assert_eq!(http_get(hub, "/set?key=city&value=Oslo").await.0, 200);
     one.run_command("kill n5").await.unwrap();
+
     frozen.apply_next_message().await.unwrap();
     assert_eq!(frozen.playground.recording().actions.len(), 2);
     assert_eq!(frozen.playground.recording(), one.playground.recording());
 }
 
 #[tokio::test]
-async fn the_server_refuses_an_experiment_even_if_a_page_sends_one() {
+async fn a_store_rejects_a_whole_batch_that_contains_an_experiment() {
     let folder = tempdir().unwrap();
-    let mut tab = FollowerTab::connect(hub_with(open(&folder)).await).await.unwrap();
+    let mut tab = FollowerTab::connect(start_server_with(open_data(&folder)).await).await.unwrap();
     for line in
         ["wipe n1", "clients 2 keys 2 writes 100% every 20ms", "hold all", "rule prevote off"]
     {
@@ -73,56 +78,67 @@ async fn the_server_refuses_an_experiment_even_if_a_page_sends_one() {
             "{answer:?}"
         );
     }
+
+    // Not even the permitted `kill n2` was applied.
     tab.send_and_load_run(FromFollower::Begin).await;
     assert_eq!(tab.playground.recording().actions, []);
 }
 
 #[tokio::test]
-async fn a_data_folder_has_each_write_when_it_is_answered_or_shown() {
+async fn acknowledged_writes_from_tabs_and_http_clients_survive_a_crash() {
     let folder = tempdir().unwrap();
-    let mut tab = FollowerTab::connect(hub_with(open(&folder)).await).await.unwrap();
+    let mut tab = FollowerTab::connect(start_server_with(open_data(&folder)).await).await.unwrap();
     tab.run_command("set city Oslo").await.unwrap();
-    let second = crashed(folder.path());
-    let hub = hub_with(open(&second)).await;
-    expect(hub, &[("GET /keys", 200, "city"), ("GET /set?key=size&value=4", 200, "")]).await;
-    let third = crashed(second.path());
-    let hub = hub_with(open(&third)).await;
-    assert_eq!(http_get(hub, "/get?key=city").await, value("Oslo"));
-    assert_eq!(http_get(hub, "/get?key=size").await, value("4"));
+
+    let second = copy_as_if_crashed(folder.path());
+    let hub = start_server_with(open_data(&second)).await;
+    assert_eq!(get_json(hub, "/keys").await, json!({ "keys": ["city"] }));
+    assert_eq!(http_get(hub, "/set?key=size&value=4").await.0, 200);
+
+    let third = copy_as_if_crashed(second.path());
+    let hub = start_server_with(open_data(&third)).await;
+    assert_eq!(http_get(hub, "/get?key=city").await, value_response("Oslo"));
+    assert_eq!(http_get(hub, "/get?key=size").await, value_response("4"));
 }
 
 #[tokio::test]
-async fn a_start_does_not_replay_the_idle_day_after_the_last_write() {
-    let playground = after(&["set size 3"]);
+async fn startup_skips_the_idle_time_after_the_last_write() {
+    let playground = playground_after(&["set size 3"]);
+
+    // The cluster idled for about a day, measured in microseconds.
     let position = Position { events: 15_000_000, at: 86_000_000_000, ..Position::of(&playground) };
-    let folder = older_folder(&playground, position);
-    let data = open(&folder).unwrap();
+    let folder = version_1_folder(&playground, position);
+    let data = open_data(&folder).unwrap();
     assert_eq!(data.run().unwrap().archive.branches[0].played.events, position.events);
-    let hub = hub_with(Some(data)).await;
+
+    let hub = start_server_with(Some(data)).await;
     assert!(FollowerTab::connect(hub).await.unwrap().playground.instant().events < 100_000);
-    assert_eq!(http_get(hub, "/get?key=size").await, value("3"));
+    assert_eq!(http_get(hub, "/get?key=size").await, value_response("3"));
 }
 
 #[tokio::test]
-async fn a_cluster_that_a_page_replaces_stays_in_the_data_folder_and_can_come_back() {
+async fn replacing_a_cluster_is_durable_reversible_and_leaves_a_backup() {
     let folder = tempdir().unwrap();
-    let hub = hub_with(open(&folder)).await;
+    let hub = start_server_with(open_data(&folder)).await;
     http_get(hub, "/set?key=city&value=Oslo").await;
     let mut tab = FollowerTab::connect(hub).await.unwrap();
+
+    // The key disappears and comes back, both on this server and after a crash.
     let new = Replacement::New { nodes: 3, seed: 8 };
     for (replacement, status) in [(new, 404), (Replacement::Previous, 200)] {
         tab.send_and_load_run(FromFollower::Replace(replacement)).await.unwrap();
-        let copy = crashed(folder.path());
-        for hub in [hub, hub_with(open(&copy)).await] {
+        let copy = copy_as_if_crashed(folder.path());
+        for hub in [hub, start_server_with(open_data(&copy)).await] {
             assert_eq!(http_get(hub, "/get?key=city").await.0, status);
         }
     }
+
     let text = fs::read_to_string(folder.path().join("replaced-1.kvorum")).unwrap();
     assert!(Archive::parse(&text).is_ok() && text.contains("set city Oslo"), "{text}");
 }
 
 #[tokio::test]
-async fn one_request_repairs_what_a_page_has_left_and_health_names_it() {
+async fn health_suggests_repair_and_one_repair_request_clears_any_fault() {
     for (line, status) in [
         ("kill n1 n2 n3", 503),
         ("pause n1 n2 n3", 503),
@@ -132,20 +148,21 @@ async fn one_request_repairs_what_a_page_has_left_and_health_names_it() {
         ("chaos 1%", 200),
         ("rule prevote off", 200),
     ] {
-        let playground = after(&["set city Oslo", line]);
-        let folder = older_folder(&playground, Position::of(&playground));
+        let playground = playground_after(&["set city Oslo", line]);
+        let folder = version_1_folder(&playground, Position::of(&playground));
+
         let exchanges = [
             ("GET /health", status, "POST /repair"),
             ("GET /repair", 405, "POST"),
             ("POST /repair", 200, "success"),
         ];
-        expect(hub_with(open(&folder)).await, &exchanges).await;
-        let copy = crashed(folder.path());
-        let exchanges = [
-            ("GET /health", 200, r#"{"status":"healthy"}"#),
-            ("GET /get?key=city", 200, "Oslo"),
-            ("POST /repair", 200, r#""done":[]"#),
-        ];
-        expect(hub_with(open(&copy)).await, &exchanges).await;
+        assert_responses(start_server_with(open_data(&folder)).await, &exchanges).await;
+
+        // The repair survives a crash, so a second one has nothing to do.
+        let copy = copy_as_if_crashed(folder.path());
+        let hub = start_server_with(open_data(&copy)).await;
+        assert_eq!(get_json(hub, "/health").await, json!({ "status": "healthy" }));
+        assert_eq!(http_get(hub, "/get?key=city").await, value_response("Oslo"));
+        assert_responses(hub, &[("POST /repair", 200, r#""done":[]"#)]).await;
     }
 }

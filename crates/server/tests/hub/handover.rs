@@ -7,13 +7,13 @@ use kvorum_playground::{Archive, Input};
 use test_server::{HostTab, http_get};
 use tokio::time::sleep;
 
-use crate::support::hub;
+use crate::support::start_server;
 
 fn offer() -> FromPage {
     FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }
 }
 
-async fn run_of(page: &mut HostTab) -> Archive {
+async fn receive_run(page: &mut HostTab) -> Archive {
     let FromHub::Host(Some(run)) = page.receive().await else { panic!("the page gets no run") };
     Archive::parse(&run.text).expect("a run")
 }
@@ -27,24 +27,27 @@ async fn decline_all(page: &mut HostTab) {
 }
 
 #[tokio::test]
-async fn a_run_that_stood_still_comes_back_as_it_was_until_a_terminal_asks() {
+async fn a_paused_or_rewound_run_is_returned_unchanged_until_a_client_writes() {
     for inputs in [vec![Input::Step], vec![Input::Step, Input::Step, Input::StepBack, Input::Play]]
     {
-        let hub = hub().await;
+        let hub = start_server().await;
         let mut page = HostTab::connect(hub).await;
         page.offer_to_host(OfferedRun::Run).await;
         inputs.into_iter().for_each(|input| page.playground.apply_and_finish(input).unwrap());
         let left = page.playground.archive();
         page.send_update().await;
         page.send(FromPage::Leave).await;
+
+        // Give the server time to advance the run, which it must not do.
         sleep(Duration::from_millis(100)).await;
         page.send(offer()).await;
-        assert_eq!(run_of(&mut page).await, left);
+        assert_eq!(receive_run(&mut page).await, left);
 
+        // A request makes the server resume the run.
         page.send(FromPage::Leave).await;
-        let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+        let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
         tokio::select! {
-            answer = asking => assert_eq!(answer.unwrap().0, 200),
+            answer = pending_request => assert_eq!(answer.unwrap().0, 200),
             () = decline_all(&mut page) => {}
         }
         page.offer_to_host(OfferedRun::Kept).await.expect("the run with the write");
@@ -53,38 +56,44 @@ async fn a_run_that_stood_still_comes_back_as_it_was_until_a_terminal_asks() {
 }
 
 #[tokio::test]
-async fn a_page_that_leaves_before_it_has_shown_its_saved_run_may_bring_it_again() {
-    let mut page = HostTab::connect(hub().await).await;
+async fn a_page_that_leaves_before_sending_its_saved_run_can_offer_it_again() {
+    let mut page = HostTab::connect(start_server().await).await;
     for _ in 0..2 {
+        // `None` means that the server accepts the page's run instead of sending its own.
         assert_eq!(page.offer_to_host(OfferedRun::Kept).await, None);
         page.send(FromPage::Leave).await;
     }
 }
 
 #[tokio::test]
-async fn a_takeover_gets_the_run_from_the_hub_or_with_the_last_changes_of_the_host() {
-    let hub = hub().await;
+async fn a_takeover_includes_the_previous_hosts_last_changes() {
+    let hub = start_server().await;
     let (mut host, mut other) = (HostTab::connect(hub).await, HostTab::connect(hub).await);
     let takeover = |brings| PageMessage::TakeOver { brings, token: String::new() };
+
+    // There's no host yet, so the first takeover succeeds at once.
     host.send(takeover(OfferedRun::Run)).await;
     assert_eq!(host.receive().await, FromHub::Host(None));
     assert_eq!(host.get_while_hosting(hub, "/set?key=a&value=1").await.0, 200);
 
+    // The second one waits until the host has sent its changes and left.
     other.send(takeover(OfferedRun::Nothing)).await;
     assert_eq!(host.receive().await, FromHub::Hosted);
     host.send_update().await;
     host.send(FromPage::Leave).await;
-    assert!(run_of(&mut other).await.to_string().contains("set a 1"));
+    assert!(receive_run(&mut other).await.to_string().contains("set a 1"));
 }
 
 #[tokio::test]
 async fn a_page_of_version_3_takes_the_run_over_by_repeating_its_offer() {
-    let hub = hub().await;
+    let hub = start_server().await;
     let (mut host, mut other) = (HostTab::connect(hub).await, HostTab::connect(hub).await);
     host.offer_to_host(OfferedRun::Run).await;
-    let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+    let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
     host.respond_to_next_request().await;
-    assert_eq!(asking.await.unwrap().0, 200);
+    assert_eq!(pending_request.await.unwrap().0, 200);
+
+    // The first offer is turned down, but the second one asks the host to leave.
     other.send(offer()).await;
     assert_eq!(other.receive().await, FromHub::Hosted);
 
@@ -92,19 +101,23 @@ async fn a_page_of_version_3_takes_the_run_over_by_repeating_its_offer() {
     assert_eq!(host.receive().await, FromHub::Hosted);
     host.send_update().await;
     host.send(FromPage::Leave).await;
-    assert!(run_of(&mut other).await.to_string().contains("set a 1"));
+    assert!(receive_run(&mut other).await.to_string().contains("set a 1"));
 }
 
 #[tokio::test]
-async fn a_host_that_does_not_leave_loses_the_run_and_can_acknowledge_nothing_more() {
-    let hub = hub().await;
+async fn a_takeover_from_an_unresponsive_host_fails_its_pending_request() {
+    let hub = start_server().await;
     let (mut host, mut other) = (HostTab::connect(hub).await, HostTab::connect(hub).await);
     host.offer_to_host(OfferedRun::Run).await;
-    let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+
+    // The host receives a request, but never responds or leaves.
+    let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
     assert!(matches!(host.receive().await, FromHub::Ask { .. }));
+
+    // Repeating an offer takes the run over.
     other.send(offer()).await;
     assert_eq!(other.receive().await, FromHub::Hosted);
     other.send(offer()).await;
-    run_of(&mut other).await;
-    assert_eq!(asking.await.unwrap().0, 503);
+    receive_run(&mut other).await;
+    assert_eq!(pending_request.await.unwrap().0, 503);
 }

@@ -3,6 +3,7 @@
 
 use std::net::SocketAddr;
 
+use expect_test::expect;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{FromPage, LIMITS, OfferedRun, add, write};
 use test_server::{Client, HostTab, RESPONSE_TIMEOUT, http_get, http_request};
@@ -11,8 +12,8 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::class::class_with;
-use crate::support::hub;
+use crate::class::start_class_with;
+use crate::support::start_server;
 
 /// Larger than the operating system's socket buffers, so the server has to read it.
 const LARGE_BODY_BYTES: usize = 12_000_000;
@@ -23,7 +24,7 @@ async fn status_of(hub: SocketAddr, request: &str, body: &[u8]) -> u16 {
 
 #[tokio::test]
 async fn a_body_that_is_too_long_is_rejected_before_it_is_sent() {
-    let (hub, _) = class_with(None).await;
+    let (hub, _) = start_class_with(None).await;
     for path in ["/set", "/health", "/repair", "/hub/class/poll?id=1", "/hub/page/poll?id=2"] {
         let mut stream = BufReader::new(TcpStream::connect(hub).await.unwrap());
         let headers = "host: localhost\r\nexpect: 100-continue\r\ncontent-length: 1000000";
@@ -39,7 +40,7 @@ async fn a_body_that_is_too_long_is_rejected_before_it_is_sent() {
 /// Like Python's `urllib`, this client reads nothing until it has sent its whole request.
 #[tokio::test]
 async fn a_client_that_sends_a_large_body_anyway_still_gets_the_response() {
-    let (hub, _) = class_with(None).await;
+    let (hub, _) = start_class_with(None).await;
     let body = vec![b'x'; LARGE_BODY_BYTES];
     for (request, status) in [
         ("POST /set", 413),
@@ -51,9 +52,10 @@ async fn a_client_that_sends_a_large_body_anyway_still_gets_the_response() {
     }
 }
 
+/// Every four zero bytes are an empty message, which serves as a keepalive.
 #[tokio::test]
 async fn a_poll_full_of_keepalives_is_rejected() {
-    let (hub, _) = class_with(None).await;
+    let (hub, _) = start_class_with(None).await;
     for request in ["POST /hub/class/poll?id=1", "POST /hub/page/poll?id=2"] {
         assert_eq!(status_of(hub, request, &[0; 8]).await, 200, "{request}");
         assert_eq!(status_of(hub, request, &[0; 400_000]).await, 413, "{request}");
@@ -61,9 +63,12 @@ async fn a_poll_full_of_keepalives_is_rejected() {
 }
 
 #[tokio::test]
-async fn a_request_with_countless_parameters_is_rejected() {
-    let (status, body) = http_request(hub().await, "POST /keys", &"a=&".repeat(100_000)).await;
-    assert_eq!((status, body.contains("more than 1000 parameters")), (400, true), "{body}");
+async fn a_request_with_too_many_parameters_is_rejected() {
+    let (status, body) =
+        http_request(start_server().await, "POST /keys", &"a=&".repeat(100_000)).await;
+
+    assert_eq!(status, 400, "{body}");
+    expect![""].assert_eq(&body);
 }
 
 fn offer(token: &str) -> Vec<u8> {
@@ -77,10 +82,12 @@ fn large_message() -> Vec<u8> {
 
 #[tokio::test]
 async fn in_a_class_only_the_host_may_poll_with_large_messages() {
-    let (hub, token) = class_with(None).await;
+    let (hub, token) = start_class_with(None).await;
     for (token, status) in [("wrong", 413), (token.as_str(), 200)] {
         let request = format!("POST /hub/page/poll?id={token}");
         let mut client = Client::new(hub);
+
+        // Offer to host, and poll until the server has replied.
         let mut body = Vec::new();
         add(&mut body, &offer(token));
         while client.fetch_async(&request, &body).await.unwrap().body.is_empty() {
@@ -95,7 +102,7 @@ async fn in_a_class_only_the_host_may_poll_with_large_messages() {
 
 #[tokio::test]
 async fn in_a_class_only_the_host_may_send_large_websocket_messages() {
-    let (hub, token) = class_with(None).await;
+    let (hub, token) = start_class_with(None).await;
 
     // The server replies to this offer only if it has read the large message before it.
     let mut guest = HostTab::connect(hub).await;
@@ -114,7 +121,7 @@ async fn in_a_class_only_the_host_may_send_large_websocket_messages() {
 
 #[tokio::test]
 async fn a_repeated_parameter_of_a_listing_is_rejected() {
-    let hub = hub().await;
+    let hub = start_server().await;
     for name in ["limit", "offset", "prefix", "after"] {
         let expected = format!("the parameter `{name}` was given more than once\n");
         assert_eq!(http_get(hub, &format!("/keys?{name}=1&{name}=2")).await, (400, expected));

@@ -13,6 +13,7 @@ mod values;
 
 use std::time::Duration;
 
+use expect_test::expect;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
@@ -23,17 +24,21 @@ use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
-use crate::support::hub;
+use crate::support::{assert_no_violations, start_server, transcript};
 
 #[tokio::test]
-async fn the_originals_first_lines_are_answered() {
-    let hub = hub().await;
+async fn keys_can_be_set_read_and_listed_over_http() {
+    let hub = start_server().await;
+
     let success = (200, "{\"status\":\"success\"}\n".to_string());
     assert_eq!(http_get(hub, "/set?key=myKey&value=myValue").await, success);
+
     let value = (200, "{\"value\":\"myValue\"}\n".to_string());
     assert_eq!(http_get(hub, "/get?key=myKey").await, value);
     let missing = (404, "Key not found\n".to_string());
     assert_eq!(http_get(hub, "/get?key=other").await, missing);
+
+    // A POST body can be a form or JSON.
     assert_eq!(http_request(hub, "POST /set", "key=a&value=1").await, success);
     assert_eq!(http_request(hub, "POST /set", r#"{"key":"b","value":2}"#).await, success);
     let keys = (200, "{\"keys\":[\"a\",\"b\",\"myKey\"]}\n".to_string());
@@ -41,81 +46,94 @@ async fn the_originals_first_lines_are_answered() {
 }
 
 #[tokio::test]
-async fn keys_in_a_legacy_encoding_stay_apart() {
-    let hub = hub().await;
+async fn keys_that_differ_in_one_latin_1_character_stay_distinct() {
+    let hub = start_server().await;
     http_get(hub, "/set?key=m%FCller&value=1").await;
     http_request(hub, "POST /set", "key=m%F6ller&value=2").await;
     assert_eq!(http_get(hub, "/keys").await.1, "{\"keys\":[\"möller\",\"müller\"]}\n");
 }
 
 #[tokio::test]
-async fn bad_requests_are_told_what_is_wrong() {
-    let hub = hub().await;
-    let (status, body) = http_request(hub, "DELETE /set?key=a", "").await;
-    assert_eq!((status, body.contains("use GET or POST")), (405, true));
-    let (status, body) = http_get(hub, "/set?key=a&vlaue=b").await;
-    assert_eq!((status, body.contains("did you mean `value`?")), (400, true));
+async fn a_wrong_method_or_parameter_is_rejected_with_advice() {
+    let hub = start_server().await;
+    let responses = transcript(hub, &["DELETE /set?key=a", "GET /set?key=a&vlaue=b"]).await;
+    expect![""].assert_eq(&responses);
+}
+
+#[tokio::test]
+async fn a_body_one_byte_over_the_limit_is_rejected() {
+    let hub = start_server().await;
     let long = "x".repeat(LIMITS.request_bytes + 1);
     assert_eq!(http_request(hub, "POST /set", &long).await.0, 413);
+}
+
+#[tokio::test]
+async fn there_is_no_shutdown_route() {
+    let hub = start_server().await;
     assert_eq!(http_get(hub, "/shutdown").await.0, 404);
 }
 
 #[tokio::test]
-async fn twenty_terminals_at_once_lose_nothing() {
-    let hub = hub().await;
-    let mut terminals = JoinSet::new();
-    for terminal in 0..20 {
-        terminals.spawn(async move {
+async fn twenty_concurrent_clients_lose_no_writes() {
+    let hub = start_server().await;
+    let mut clients = JoinSet::new();
+
+    for client in 0..20 {
+        clients.spawn(async move {
             for round in 0..5 {
-                let own = http_get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
+                let own = http_get(hub, &format!("/set?key=t{client}&value={round}")).await;
                 let shared =
-                    http_get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
+                    http_get(hub, &format!("/set?key=shared&value={client}-{round}")).await;
                 assert_eq!((own.0, shared.0), (200, 200));
                 assert_eq!(http_get(hub, "/get?key=shared").await.0, 200);
             }
         });
     }
-    terminals.join_all().await;
-    for terminal in 0..20 {
-        let (_, body) = http_get(hub, &format!("/get?key=t{terminal}")).await;
-        assert_eq!(body, "{\"value\":\"4\"}\n", "terminal {terminal}");
+    clients.join_all().await;
+
+    // Each client's key has the value from its last round.
+    for client in 0..20 {
+        let (_, body) = http_get(hub, &format!("/get?key=t{client}")).await;
+        assert_eq!(body, "{\"value\":\"4\"}\n", "client {client}");
     }
-    // The judges, including linearizability, have checked all these requests.
-    let (_, cluster) = http_get(hub, "/cluster").await;
-    assert!(cluster.contains("\"broken\":[]"), "{cluster}");
+    assert_no_violations(hub).await;
 }
 
 #[tokio::test]
 async fn the_first_page_sees_the_election_of_an_unused_cluster() {
-    let hub = hub().await;
+    let hub = start_server().await;
     let has_leader = async {
         while !http_get(hub, "/cluster").await.1.contains(r#""state":"leader""#) {
             sleep(Duration::from_millis(20)).await;
         }
     };
     timeout(RESPONSE_TIMEOUT, has_leader).await.expect("a leader without a page");
+
+    // The server has elected a leader, but the page gets the run rewound to its start.
     let mut page = HostTab::connect(hub).await;
     let run = page.offer_to_host(OfferedRun::Nothing).await.expect("the run of the hub");
     let archive = Archive::parse(&run.text).unwrap();
     assert_eq!((archive.speed, archive.playing), (Speed::Automatic, true));
     assert_eq!((page.playground.now(), page.playground.view().summary.leader), (Time::ZERO, None));
 
-    // A terminal is answered even if it asks before the election.
-    let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+    // A request succeeds even if it arrives before the election.
+    let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
     page.respond_to_next_request().await;
-    assert_eq!(asking.await.unwrap().0, 200);
+    assert_eq!(pending_request.await.unwrap().0, 200);
 }
 
 #[tokio::test]
 async fn a_page_takes_the_cluster_over_and_gives_it_back() {
-    let hub = hub().await;
+    let hub = start_server().await;
     http_get(hub, "/set?key=before&value=1").await;
+
+    // The page gets the server's run, and handles requests from then on.
     let mut page = HostTab::connect(hub).await;
     assert!(page.offer_to_host(OfferedRun::Nothing).await.is_some());
     assert_eq!(page.playground.keys(), ["before"]);
-    let asking = tokio::spawn(http_get(hub, "/set?key=during&value=2"));
+    let pending_request = tokio::spawn(http_get(hub, "/set?key=during&value=2"));
     page.respond_to_next_request().await;
-    assert_eq!(asking.await.unwrap().0, 200);
+    assert_eq!(pending_request.await.unwrap().0, 200);
 
     // A second page does not get the run.
     let mut other = HostTab::connect(hub).await;
@@ -129,40 +147,49 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     assert_eq!(http_get(hub, "/get?key=during").await.1, "{\"value\":\"2\"}\n");
     let run = other.offer_to_host(OfferedRun::Nothing).await.expect("the run of the page before");
     assert!(run.text.contains("as c1 set during 2"), "{}", run.text);
-    assert_ne!(other.playground.digest(), digest, "it went on");
+    assert_ne!(other.playground.digest(), digest, "the run has advanced");
 }
 
 #[tokio::test]
-async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
-    let hub = hub().await;
+async fn a_returning_page_keeps_its_run_unless_a_client_wrote_meanwhile() {
+    let hub = start_server().await;
     let mut page = HostTab::connect(hub).await;
     page.offer_to_host(OfferedRun::Run).await;
     for is_changed in [false, true] {
         page.send_update().await;
         let left = Position::of(&page.playground);
         page.send(FromPage::Leave).await;
+
         if is_changed {
-            let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+            let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+
+            // The server may forward the request before it learns that the page has left.
             let late = timeout(Duration::from_millis(300), page.receive()).await;
             if let Ok(FromHub::Ask { ticket, .. }) = late {
                 page.send(FromPage::Declined { ticket }).await;
             }
-            assert_eq!(asking.await.unwrap().0, 200);
+            assert_eq!(pending_request.await.unwrap().0, 200);
         }
+
+        // The server sends its own run only if the page's is out of date.
         assert_eq!(page.offer_to_host(OfferedRun::Left(left)).await.is_some(), is_changed);
     }
     assert_eq!(page.playground.keys(), ["a"]);
 }
 
 #[tokio::test]
-async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
-    let hub = hub().await;
-    let mut later = write(&FromPage::Leave);
-    later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
-    let rubbish = [&VERSION.to_le_bytes()[..], &[200, 200]].concat();
-    for (bytes, reason) in [(later, "different versions"), (rubbish, "damaged")] {
+async fn a_malformed_or_newer_message_closes_the_websocket_with_a_reason() {
+    let hub = start_server().await;
+
+    // A message starts with the protocol version, in two bytes.
+    let mut newer_version = write(&FromPage::Leave);
+    newer_version[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
+    let malformed = [&VERSION.to_le_bytes()[..], &[200, 200]].concat();
+
+    for (bytes, reason) in [(newer_version, expect![""]), (malformed, expect![""])] {
         let mut page = HostTab::connect(hub).await;
         page.socket.send(Message::Binary(bytes.into())).await.unwrap();
+
         let end = timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap();
         let end = match end {
             Some(Ok(Message::Ping(_))) => {
@@ -171,17 +198,19 @@ async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
             end => end,
         };
         let Some(Ok(Message::Close(Some(frame)))) = end else { panic!("{end:?}") };
-        assert!(frame.reason.contains(reason), "{}", frame.reason);
+        reason.assert_eq(&frame.reason);
     }
-    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "the others go on");
+
+    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "the server still works");
 }
 
 #[tokio::test]
-async fn pages_of_other_sites_are_refused() {
-    let hub = hub().await;
+async fn requests_and_websockets_from_another_origin_are_rejected() {
+    let hub = start_server().await;
     let mut client = Client::new(hub).with_header("Origin", "http://evil.example");
     let answer = client.fetch_async("GET /set?key=a&value=b", b"").await.unwrap();
     assert_eq!(answer.status, 403);
+
     let request = format!("ws://{hub}/hub/page");
     let mut request =
         tokio_tungstenite::tungstenite::client::IntoClientRequest::into_client_request(request)
@@ -194,7 +223,7 @@ async fn pages_of_other_sites_are_refused() {
 /// HAProxy's `option httpchk` sends OPTIONS unless it's given another method.
 #[tokio::test]
 async fn a_health_check_can_use_options_without_getting_cors_permission() {
-    let hub = hub().await;
+    let hub = start_server().await;
     let response = Client::new(hub).fetch_async("OPTIONS /health", b"").await.unwrap();
     assert_eq!((response.status, response.header("access-control-allow-origin")), (200, None));
     assert_eq!(http_request(hub, "OPTIONS /set?key=a&value=1", "").await.0, 405);

@@ -14,19 +14,19 @@ use kvorum_server::DataFolder;
 use tempfile::{TempDir, tempdir};
 use test_server::{HostTab, Participant, http_get};
 
-use crate::class::class_with;
-use crate::support::hub;
+use crate::class::start_class_with;
+use crate::support::start_server;
 
-pub(crate) fn value(text: &str) -> (u16, String) {
+pub(crate) fn value_response(text: &str) -> (u16, String) {
     (200, format!("{{\"value\":\"{text}\"}}\n"))
 }
 
-pub(crate) fn open(folder: &TempDir) -> Option<DataFolder> {
+pub(crate) fn open_data(folder: &TempDir) -> Option<DataFolder> {
     Some(DataFolder::open(folder.path()).unwrap())
 }
 
 /// The folder as a crash at this instant would leave it.
-pub(crate) fn crashed(folder: &Path) -> TempDir {
+pub(crate) fn copy_as_if_crashed(folder: &Path) -> TempDir {
     let copy = tempdir().unwrap();
     for name in ["run.journal", "class.json"].iter().filter(|name| folder.join(name).exists()) {
         fs::copy(folder.join(name), copy.path().join(name)).unwrap();
@@ -45,63 +45,78 @@ async fn page_with_writes(hub: SocketAddr) -> HostTab {
 }
 
 #[tokio::test]
-async fn a_write_between_a_restart_and_the_return_of_the_page_is_kept_with_the_earlier_ones() {
+async fn a_write_made_before_the_page_reconnects_is_merged_into_its_run() {
     for brings in [OfferedRun::Run, OfferedRun::Kept] {
-        let page = page_with_writes(hub().await).await;
-        let restarted = hub().await;
+        let page = page_with_writes(start_server().await).await;
+
+        // A new server stands in for a restart without a data folder.
+        let restarted = start_server().await;
         assert_eq!(http_get(restarted, "/set?key=city&value=Rome").await.0, 200);
+
         let mut page = page.reconnect(restarted).await;
         assert_eq!(page.offer_to_host(brings).await, None);
-        assert_eq!(page.get_while_hosting(restarted, "/get?key=city").await, value("Rome"));
-        assert_eq!(page.get_while_hosting(restarted, "/get?key=size").await, value("3"));
+        assert_eq!(
+            page.get_while_hosting(restarted, "/get?key=city").await,
+            value_response("Rome")
+        );
+        assert_eq!(page.get_while_hosting(restarted, "/get?key=size").await, value_response("3"));
     }
 }
 
 #[tokio::test]
-async fn a_paused_page_gets_the_write_later_and_no_request_overtakes_it() {
-    let mut page = page_with_writes(hub().await).await;
+async fn reads_wait_for_a_write_that_a_paused_page_has_not_applied() {
+    let mut page = page_with_writes(start_server().await).await;
     page.playground.apply(Input::Pause).unwrap();
-    let restarted = hub().await;
+
+    let restarted = start_server().await;
     http_get(restarted, "/set?key=city&value=Rome").await;
+
+    // The paused page can't apply the write, so the read fails instead of returning Oslo.
     let mut page = page.reconnect(restarted).await;
     page.offer_to_host(OfferedRun::Run).await;
     let (status, why) = page.get_while_hosting(restarted, "/get?key=city").await;
     assert!(status == 503 && why.contains("paused"), "{why}");
+
+    // The write is still applied once the run resumes.
     page.send(FromPage::Leave).await;
     let mut next = page.reconnect(restarted).await;
     next.offer_to_host(OfferedRun::Nothing).await;
     next.playground.apply(Input::Play).unwrap();
-    assert_eq!(next.get_while_hosting(restarted, "/get?key=city").await, value("Rome"));
+    assert_eq!(next.get_while_hosting(restarted, "/get?key=city").await, value_response("Rome"));
 }
 
 #[tokio::test]
-async fn a_page_that_was_cut_off_gets_the_writes_that_the_hub_has_acknowledged_meanwhile() {
-    let hub = hub().await;
+async fn a_reconnecting_page_gets_the_writes_acknowledged_while_it_was_away() {
+    let hub = start_server().await;
     let mut page = page_with_writes(hub).await.reconnect(hub).await;
     // A request fails if it is forwarded before the hub notices the end of the old connection.
     while http_get(hub, "/set?key=city&value=Rome").await.0 != 200 {}
+
     assert!(page.offer_to_host(OfferedRun::Run).await.is_some());
-    assert_eq!(page.get_while_hosting(hub, "/get?key=city").await, value("Rome"));
+    assert_eq!(page.get_while_hosting(hub, "/get?key=city").await, value_response("Rome"));
 }
 
 #[tokio::test]
-async fn a_page_that_has_left_the_run_can_acknowledge_nothing() {
-    let hub = hub().await;
+async fn a_response_from_a_page_that_has_left_is_ignored() {
+    let hub = start_server().await;
     let mut page = HostTab::connect(hub).await;
     page.offer_to_host(OfferedRun::Run).await;
-    let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+
+    let pending_request = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
     let FromHub::Ask { ticket, .. } = page.receive().await else { panic!("no request") };
+
     page.send(FromPage::Leave).await;
     page.send(FromPage::Answer { ticket, status: 200, body: String::new() }).await;
-    assert_eq!(asking.await.unwrap().0, 503);
+    assert_eq!(pending_request.await.unwrap().0, 503);
 }
 
 #[tokio::test]
-async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes() {
+async fn a_class_keeps_its_token_keys_question_and_votes_after_a_crash() {
     let folder = tempdir().unwrap();
-    let (hub, token) = class_with(open(&folder)).await;
+    let (hub, token) = start_class_with(open_data(&folder)).await;
     http_get(hub, "/set?key=city&value=Oslo").await;
     let mut host = HostTab::host_store_class(hub, &token).await;
+
     host.send_class_command(Command::put("Who?", &["n1".into(), "n2".into()], false).unwrap())
         .await;
     for name in ["Anna", "Ben"] {
@@ -112,8 +127,9 @@ async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes()
         host.wait_for_class_view(|view| view.people.iter().any(has_voted)).await;
     }
 
-    let copy = crashed(folder.path());
-    let (hub, _) = class_with(open(&copy)).await;
+    // After the crash, Anna votes again. She's counted once, and Ben's vote is still there.
+    let copy = copy_as_if_crashed(folder.path());
+    let (hub, _) = start_class_with(open_data(&copy)).await;
     let mut anna = Participant::join(hub, "Anna").await;
     anna.receive_until(|it| it.mirror.keys().len() == 1).await;
     anna.send(FromParticipant::Answer { question: 1, choice: 1 }).await;
@@ -124,15 +140,21 @@ async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes()
 }
 
 #[tokio::test]
-async fn a_participant_from_before_the_restart_sees_no_other_cluster_than_the_hosts() {
-    let (hub, token) = class_with(None).await;
+async fn a_returning_participant_sees_no_cluster_until_the_host_is_back() {
+    let (hub, token) = start_class_with(None).await;
+
+    // Asking for a particular client shows that Anna was here before a restart.
     let mut anna = Participant::connect(hub).await;
     anna.send(FromParticipant::Join { id: "a".into(), name: String::new(), client: Some(4) }).await;
     assert_eq!(anna.receive().await, Ok(ToParticipant::Welcome { client: Some(4) }));
+
+    // A newcomer sees the server's own cluster...
     Participant::join(hub, "Newcomer")
         .await
         .receive_until(|it| it.mirror.instant().events > 0)
         .await;
+
+    // ...but the first one that Anna sees is the host's.
     let host = HostTab::host_class(hub, &token).await;
     assert!(matches!(anna.receive().await, Ok(ToParticipant::Shows(_))));
     assert_eq!(anna.mirror.recording(), host.playground.recording());

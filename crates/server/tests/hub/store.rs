@@ -2,109 +2,161 @@
 
 use std::net::SocketAddr;
 
+use expect_test::expect;
 use kvorum_playground::{Chain, ServedStore};
+use serde_json::json;
 use tempfile::tempdir;
 use test_server::{FollowerTab, HostTab, Participant, http_get, http_request};
 
-use crate::class::class_with;
-use crate::restart::{crashed, open, value};
-use crate::support::{hub, hub_with};
+use crate::class::start_class_with;
+use crate::restart::{copy_as_if_crashed, open_data, value_response};
+use crate::support::{assert_no_violations, get_json, start_server, start_server_with, transcript};
 
 /// Sends each request, and compares the status and a part of the body.
-pub(crate) async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
+pub(crate) async fn assert_responses(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
     for (request, status, part) in exchanges {
         let (got, body) = http_request(hub, request, "").await;
         assert!(got == *status && body.contains(part), "{request}: {got} {body}");
     }
 }
 
-/// Writes values of 60 kB to the keys `k0` to `k2`.
+/// A 60 kB value that starts with the number of the write.
+fn large_value(number: usize) -> String {
+    format!("{number}:{}", "x".repeat(60_000))
+}
+
+/// Writes large values in turn to the keys `k0` to `k2`.
 async fn write_large(hub: SocketAddr, writes: usize) {
     for number in 0..writes {
-        let form = format!("key=k{}&value={number}:{}", number % 3, "x".repeat(60_000));
+        let form = format!("key=k{}&value={}", number % 3, large_value(number));
         let (status, body) = http_request(hub, "POST /set", &form).await;
         assert_eq!(status, 200, "write {number}: {body}");
     }
 }
 
-#[tokio::test]
-async fn keys_are_compared_listed_and_deleted() {
-    let exchanges = [
-        ("GET /set?key=a/1&value=1", 200, "success"),
-        ("GET /set?key=a/2&value=2", 200, "success"),
-        ("GET /set?key=b&value=3", 200, "success"),
-        ("GET /set?key=b&value=4&expected=2", 409, "3"),
-        ("GET /set?key=b&value=5&expected=3", 200, "success"),
-        ("GET /set?key=c&value=5&expected=3", 409, ""),
-        ("GET /keys?prefix=a/", 200, r#"{"keys":["a/1","a/2"]}"#),
-        ("GET /keys?limit=1&after=a/1", 200, r#"{"keys":["a/2"],"more":true}"#),
-        ("GET /keys?prefix=b&after=a&limit=1", 200, r#"{"keys":["b"]}"#),
-        ("GET /keys?limit=2&offset=0", 200, r#"{"keys":["a/1","a/2"],"more":true}"#),
-        ("GET /keys?limit=2&offset=2", 200, r#"{"keys":["b"]}"#),
-        ("GET /keys?ofset=2", 400, "did you mean `offset`?"),
-        ("GET /keys?limit=many", 400, "limit"),
-        ("GET /keys?prefx=a", 400, "did you mean `prefix`?"),
-        ("GET /keys?_=1", 200, "a/1"),
-        ("GET /delete?key=a/1", 200, "success"),
-        ("GET /delete?key=a/1", 404, "Key not found"),
-        ("GET /dump", 200, "{\"key\":\"a/2\",\"value\":\"2\"}\n{\"key\":\"b\",\"value\":\"5\"}\n"),
-    ];
-    expect(hub().await, &exchanges).await;
-}
-
-#[tokio::test]
-async fn a_new_node_gets_the_data_and_the_last_node_stays() {
-    let hub = hub().await;
-    write_large(hub, 7).await;
-    expect(hub, &[("POST /nodes", 200, r#""node":"n6""#), ("DELETE /nodes/n9", 404, "n9")]).await;
-    for node in 1..=5 {
-        expect(hub, &[(&format!("DELETE /nodes/n{node}"), 200, "success")]).await;
+/// Starts a server and writes the given keys and values.
+async fn server_with_entries(entries: &[(&str, &str)]) -> SocketAddr {
+    let hub = start_server().await;
+    for (key, value) in entries {
+        let response = get_json(hub, &format!("/set?key={key}&value={value}")).await;
+        assert_eq!(response["status"], "success");
     }
-    let exchanges = [
-        ("DELETE /nodes/n6", 409, "add another node first"),
-        ("GET /get?key=k1", 200, "\"4:x"),
-        ("GET /cluster", 200, r#""broken":[]"#),
-    ];
-    expect(hub, &exchanges).await;
+    hub
 }
 
 #[tokio::test]
-async fn more_bytes_than_a_run_holds_leave_a_folder_as_small_as_its_data() {
+async fn a_conditional_set_succeeds_only_if_the_key_has_the_expected_value() {
+    let hub = server_with_entries(&[("b", "3")]).await;
+
+    let requests = [
+        "GET /set?key=b&value=4&expected=2",
+        "GET /set?key=b&value=5&expected=3",
+        "GET /set?key=c&value=5&expected=3",
+        "GET /dump",
+    ];
+    expect![""].assert_eq(&transcript(hub, &requests).await);
+}
+
+#[tokio::test]
+async fn keys_can_be_filtered_by_prefix_and_paginated() {
+    let hub = server_with_entries(&[("a/1", "1"), ("a/2", "2"), ("b", "5")]).await;
+
+    for (query, expected) in [
+        ("prefix=a/", json!({ "keys": ["a/1", "a/2"] })),
+        ("limit=1&after=a/1", json!({ "keys": ["a/2"], "more": true })),
+        ("prefix=b&after=a&limit=1", json!({ "keys": ["b"] })),
+        ("limit=2&offset=0", json!({ "keys": ["a/1", "a/2"], "more": true })),
+        ("limit=2&offset=2", json!({ "keys": ["b"] })),
+        // A cache-busting parameter is ignored.
+        ("_=1", json!({ "keys": ["a/1", "a/2", "b"] })),
+    ] {
+        assert_eq!(get_json(hub, &format!("/keys?{query}")).await, expected, "{query}");
+    }
+}
+
+#[tokio::test]
+async fn a_misspelled_or_invalid_listing_parameter_is_rejected_with_advice() {
+    let hub = start_server().await;
+
+    let requests = ["GET /keys?ofset=2", "GET /keys?limit=many", "GET /keys?prefx=a"];
+    expect![""].assert_eq(&transcript(hub, &requests).await);
+}
+
+#[tokio::test]
+async fn a_deleted_key_is_gone_and_the_others_remain() {
+    let hub = server_with_entries(&[("a/1", "1"), ("a/2", "2"), ("b", "5")]).await;
+
+    let requests = ["GET /delete?key=a/1", "GET /delete?key=a/1", "GET /dump"];
+    expect![""].assert_eq(&transcript(hub, &requests).await);
+}
+
+#[tokio::test]
+async fn an_added_node_gets_the_data_and_the_last_node_cannot_be_removed() {
+    let hub = start_server().await;
+    write_large(hub, 7).await;
+
+    // Replace the five original nodes with n6.
+    expect![""].assert_eq(&transcript(hub, &["POST /nodes", "DELETE /nodes/n9"]).await);
+    for node in 1..=5 {
+        let response = http_request(hub, &format!("DELETE /nodes/n{node}"), "").await;
+        assert_eq!(response, (200, "{\"status\":\"success\"}\n".to_string()), "n{node}");
+    }
+
+    assert_responses(hub, &[("DELETE /nodes/n6", 409, "add another node first")]).await;
+    assert!(http_get(hub, "/get?key=k1").await == value_response(&large_value(4)));
+    assert_no_violations(hub).await;
+}
+
+#[tokio::test]
+async fn the_journal_stays_small_when_the_same_keys_are_overwritten() {
     let folder = tempdir().unwrap();
-    write_large(hub_with(open(&folder)).await, 80).await;
+
+    // Write 4.8 MB in total, of which 180 kB is still current.
+    write_large(start_server_with(open_data(&folder)).await, 80).await;
     assert!(folder.path().join("run.journal").metadata().unwrap().len() < 1_000_000);
     assert!(!folder.path().join("replaced-1.kvorum").exists());
-    let copy = crashed(folder.path());
-    let hub = hub_with(open(&copy)).await;
-    expect(hub, &[("GET /get?key=k1", 200, "\"79:x"), ("GET /cluster", 200, r#""broken":[]"#)])
-        .await;
+
+    let copy = copy_as_if_crashed(folder.path());
+    let hub = start_server_with(open_data(&copy)).await;
+    assert!(http_get(hub, "/get?key=k1").await == value_response(&large_value(79)));
+    assert_no_violations(hub).await;
+
     let page = FollowerTab::connect(hub).await.unwrap();
     assert_eq!((page.playground.keys().len(), page.playground.writes()), (3, 80));
 }
 
 #[tokio::test]
 async fn a_class_follows_its_cluster_into_the_next_run() {
-    let (hub, _) = class_with(None).await;
+    let (hub, _) = start_class_with(None).await;
     let mut anna = Participant::join(hub, "Anna").await;
+
+    // These writes fill the first run, so the next one starts from a base.
     write_large(hub, 7).await;
     anna.receive_until(|anna| anna.mirror.base().is_some() && anna.mirror.keys().len() == 3).await;
 }
 
 #[tokio::test]
-async fn a_class_follows_a_host_who_steps_aside_while_terminals_keep_their_cluster() {
+async fn participants_follow_the_hosts_new_cluster_while_http_clients_keep_the_store() {
     let folder = tempdir().unwrap();
-    let (hub, token) = class_with(open(&folder)).await;
+    let (hub, token) = start_class_with(open_data(&folder)).await;
     let mut host = HostTab::host_store_class(hub, &token).await;
     assert_eq!(Participant::join(hub, "Ben").await.request_and_wait("set order paid").await.0, 200);
+
+    // Anna's write goes to the host's new cluster and doesn't reach the store.
     host.switch_to_new_cluster().await;
     let mut anna = Participant::join(hub, "Anna").await;
     anna.receive_until(|anna| anna.mirror.recording() == host.playground.recording()).await;
     let ((status, _), ()) =
         tokio::join!(anna.request_and_wait("set order lost"), host.respond_to_next_request());
     assert_eq!(status, 200);
-    assert_eq!(http_get(hub, "/get?key=order").await, value("paid"));
+    assert_eq!(http_get(hub, "/get?key=order").await, value_response("paid"));
+
+    // When the host leaves, the class returns to the store's five nodes.
     drop(host);
     anna.receive_until(|anna| anna.mirror.recording().cluster_config.nodes == 5).await;
-    let copy = crashed(folder.path());
-    assert_eq!(http_get(hub_with(open(&copy)).await, "/get?key=order").await, value("paid"));
+    let copy = copy_as_if_crashed(folder.path());
+    assert_eq!(
+        http_get(start_server_with(open_data(&copy)).await, "/get?key=order").await,
+        value_response("paid")
+    );
 }

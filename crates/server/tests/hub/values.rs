@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use serde_json::{Value, json};
 use test_server::{Client, http_get, http_request};
 
-use crate::support::hub;
+use crate::support::start_server;
 
 #[derive(Clone, Copy, Debug)]
 enum Format {
@@ -55,20 +55,25 @@ async fn set(hub: SocketAddr, format: Format, key: &[u8], value: &[u8]) -> (u16,
 }
 
 #[tokio::test]
-async fn text_comes_back() {
-    let hub = hub().await;
+async fn text_round_trips_in_every_request_format() {
+    let hub = start_server().await;
     let utf8 = ["a\rb", "a\r", "\u{feff}a", "a\0b\0", " a\t ", "a\u{a0}", "1\r\n2\n", "❤\u{fffd}"];
+
+    // Text that isn't UTF-8 is read as Windows-1252.
     let legacy: [(&[u8], &str); 4] = [
         (b"K\xf6ln\r5 \x80", "Köln\r5 €"),
         (b"\xe4\xf6\xfc\xdf", "äöüß"),
         (b"\x84gro\xdf\x93", "„groß“"),
         (b"\xab\xa0\xe9t\xe9\xa0\xbb", "«\u{a0}été\u{a0}»"),
     ];
+
     for (bytes, text) in utf8.map(|text| (text.as_bytes(), text)).into_iter().chain(legacy) {
         for format in FORMATS {
             assert_eq!(set(hub, format, bytes, bytes).await.0, 200, "{format:?} {text:?}");
             let stored: Value = serde_json::from_str(&http_get(hub, "/dump").await.1).unwrap();
             assert_eq!(stored, json!({ "key": text, "value": text }), "{format:?}");
+
+            // Empty the store for the next case.
             assert_eq!(
                 http_request(hub, "POST /delete", &format!("key={}", escaped(bytes))).await.0,
                 200
@@ -78,8 +83,8 @@ async fn text_comes_back() {
 }
 
 #[tokio::test]
-async fn other_bytes_are_refused() {
-    let hub = hub().await;
+async fn binary_data_and_broken_utf8_are_rejected_with_advice() {
+    let hub = start_server().await;
     let cases: [(&[u8], &str); 7] = [
         (b"\x89PNG\r\n\x1a\n\x00\x80\xff", "Base64"),
         (b"\x1f\x8b\x08", "Base64"),
@@ -89,6 +94,7 @@ async fn other_bytes_are_refused() {
         (b"\xe6\x97\xa5\xe6\x9c", "UTF-8"),
         (b"\xef\xbb\xbf\xf6", "UTF-8"),
     ];
+
     for (bytes, advice) in cases {
         for format in FORMATS {
             for (key, value) in [(bytes, &b"v"[..]), (b"k", bytes)] {
@@ -97,12 +103,13 @@ async fn other_bytes_are_refused() {
             }
         }
     }
+
     assert_eq!(http_get(hub, "/dump").await.1, "");
 }
 
 #[tokio::test]
-async fn no_cache_may_keep_an_answer() {
-    let mut client = Client::new(hub().await);
+async fn responses_forbid_caching() {
+    let mut client = Client::new(start_server().await);
     for request in ["GET /get?key=k", "GET /set?key=k&value=v", "GET /dump", "PUT /set", "GET /x"] {
         let answer = client.fetch_async(request, b"").await.unwrap();
         assert_eq!(answer.header("cache-control"), Some("no-store"), "{request}");

@@ -10,7 +10,7 @@ use test_support::sweep;
 use super::*;
 
 impl Writer {
-    /// A start must continue with exactly this cluster.
+    /// Checks that replaying the journal reproduces this cluster exactly.
     pub(super) fn assert_stored(&self) {
         let stored = crate::replay(DataFolder::read(&self.data.path).unwrap().unwrap()).unwrap();
         assert_eq!(stored.digest(), self.playground.digest());
@@ -34,10 +34,11 @@ fn the_next_run_of_a_large_store_adds_only_what_has_changed() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::large(folder.path());
     let before = writer.journal();
+
     let lines = ["set a 1", "set a 2", "set z 1", "delete large2", "delete z", "delete a"];
     for (number, line) in lines.into_iter().enumerate() {
         if number == 2 {
-            writer.act("kill n3").unwrap();
+            writer.run_command("kill n3").unwrap();
         }
         writer.request(line).unwrap();
         writer.next_run();
@@ -45,6 +46,8 @@ fn the_next_run_of_a_large_store_adds_only_what_has_changed() {
         writer.request("get a").unwrap();
         writer.assert_stored();
     }
+
+    // Twelve runs added less than one of the store's 52 kB values.
     assert!(writer.journal().strip_prefix(&before).unwrap().len() < 52_000);
 }
 
@@ -76,16 +79,17 @@ fn an_older_folder_moves_to_the_newest_simulation_version_with_its_next_run() {
 }
 
 #[test]
-fn a_start_finds_the_same_bases_amid_random_faults() {
+fn replaying_appended_runs_reproduces_the_cluster_under_random_faults() {
     let faults = FaultMix { kinds: FaultKind::ALL.to_vec(), hunts: false };
     for seed in 0..sweep::size(3, 60) {
         let (folder, mut rng) = (tempdir().unwrap(), Rng::new(seed, 0));
         let mut writer = Writer::large(folder.path());
         writer.playground.apply(Input::Speed(Speed::new(3_000))).unwrap();
-        writer.act("clients 2 keys 4 writes 60% every 40ms").unwrap();
+        writer.run_command("clients 2 keys 4 writes 60% every 40ms").unwrap();
+
         for step in 1..=18 {
             let actions = faults.draw(writer.playground.cluster(), &mut rng).unwrap_or_default();
-            // The cluster refuses a fault that makes no sense.
+            // The cluster rejects a fault that doesn't apply.
             let _ = writer.playground.apply(Input::Together(actions));
             let time = RealTime::from_millis(rng.range(0..=100));
             writer.playground.apply(Input::Advance(time)).unwrap();
@@ -94,6 +98,8 @@ fn a_start_finds_the_same_bases_amid_random_faults() {
             }
             writer.sync().unwrap();
         }
+
+        // Every third step appended a run.
         assert_eq!(writer.journal().matches("is_next_run").count(), 6);
         writer.assert_stored();
     }
@@ -105,10 +111,13 @@ fn a_compaction_drops_the_ended_runs_and_keeps_what_was_written_meanwhile() {
     let mut writer = Writer::large(folder.path());
     writer.set("city", "Oslo").unwrap();
     writer.next_run();
+
+    // The compacted journal is ready, but it replaces the old one only at the next sync.
     writer.begin_compaction();
     writer.await_compaction();
     writer.assert_stored();
     assert!(writer.journal().contains("set city Oslo"));
+
     writer.next_run();
     for key in ["during", "after"] {
         writer.set(key, "1").unwrap();
@@ -118,24 +127,28 @@ fn a_compaction_drops_the_ended_runs_and_keeps_what_was_written_meanwhile() {
 }
 
 #[test]
-fn a_long_journal_is_written_again_as_one_record() {
+fn compaction_merges_a_runs_records_into_one() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::new(folder.path());
     for line in ["kill n1", "kill n2", "kill n3"] {
-        writer.act(line).unwrap();
+        writer.run_command(line).unwrap();
     }
+
     writer.begin_compaction();
     writer.await_compaction();
     writer.sync().unwrap();
     assert_eq!(writer.journal().matches("\n#= ").count(), 1);
+
     drop(writer);
-    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 3);
+    assert_eq!(action_count(&DataFolder::open(folder.path()).unwrap()), 3);
 }
 
 #[test]
-fn a_compaction_that_fails_or_is_overtaken_loses_nothing() {
+fn a_failed_or_outdated_compaction_loses_no_writes() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::large(folder.path());
+
+    // A folder in place of the temporary file makes the compaction fail.
     let obstacle = folder.path().join("run.new");
     fs::create_dir(&obstacle).unwrap();
     writer.begin_compaction();
@@ -143,12 +156,14 @@ fn a_compaction_that_fails_or_is_overtaken_loses_nothing() {
     let before = writer.journal();
     writer.set("city", "Oslo").unwrap();
     writer.assert_stored();
+
     fs::remove_dir(&obstacle).unwrap();
     writer.next_run();
     writer.set("city", "Rome").unwrap();
     writer.assert_stored();
     assert!(writer.journal().starts_with(&before), "the compaction isn't retried right away");
 
+    // Replacing the cluster makes a running compaction outdated.
     writer.begin_compaction();
     writer.playground.apply(Input::Restart { nodes: 3, seed: 2 }).unwrap();
     for city in ["Bern", "Riga"] {
@@ -159,23 +174,29 @@ fn a_compaction_that_fails_or_is_overtaken_loses_nothing() {
 
 /// A kill leaves the old journal beside any part of the new one, or the whole new one.
 #[test]
-fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration() {
+fn a_version_1_journal_is_migrated_and_survives_a_kill_during_migration() {
     let recorded = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/recorded/journals");
     for (name, keys, city) in [("0.3.0-small", 4, "Київ"), ("0.4.0-chained", 502, "Bergen")] {
         let folder = tempdir().unwrap();
         let old = fs::read_to_string(recorded.join(format!("{name}.journal"))).unwrap();
         fs::write(folder.path().join(JOURNAL), &old).unwrap();
-        // A second name shows whether the old file is ever written to.
+
+        // The hard link would show any write to the old file.
         fs::hard_link(folder.path().join(JOURNAL), folder.path().join("old")).unwrap();
+
         let mut writer = Writer::new(folder.path());
         let before = writer.entries();
         assert_eq!((before.len(), before[&Key::new("city").unwrap()].as_str()), (keys, city));
+
+        // The first write migrates the journal.
         writer.set("new", "1").unwrap();
         assert_eq!(writer.entries().len(), keys + 1);
         writer.assert_stored();
         let new = writer.journal();
         assert!(new.starts_with("# Kvorum journal, version 2\n"));
         drop(writer);
+
+        // Recreate what a kill would leave, with none, half, or all of the new journal written.
         fs::rename(folder.path().join("old"), folder.path().join(JOURNAL)).unwrap();
         for written in [0, new.len() / 2, new.len()] {
             fs::write(folder.path().join("run.new"), &new.as_bytes()[..written]).unwrap();
@@ -186,10 +207,11 @@ fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration(
 }
 
 #[test]
-fn an_earlier_journal_of_version_2_opens_whole_and_is_appended_to() {
+fn a_journal_from_release_0_5_keeps_its_keys_and_is_appended_to() {
     let old = include_str!("../../../../../tests/recorded/journals/0.5.0-small.journal");
     let folder = tempdir().unwrap();
     fs::write(folder.path().join(JOURNAL), old).unwrap();
+
     let mut writer = Writer::new(folder.path());
     let entries = writer.entries();
     assert_eq!(entries.len(), 11);
@@ -197,6 +219,8 @@ fn an_earlier_journal_of_version_2_opens_whole_and_is_appended_to() {
     {
         assert_eq!(entries[&Key::new(key).unwrap()].as_str(), value);
     }
+
+    // A write adds one record, whose header starts with `#= `.
     writer.set("new", "1").unwrap();
     assert_eq!(writer.entries().len(), 12);
     writer.assert_stored();
@@ -204,19 +228,23 @@ fn an_earlier_journal_of_version_2_opens_whole_and_is_appended_to() {
 }
 
 #[test]
-fn the_changes_of_a_run_are_found_among_the_keys_that_it_wrote() {
+fn differences_between_bases_are_found_only_if_all_changed_keys_are_given() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::large(folder.path());
     for line in ["set a 1", "set b 1", "delete b", "delete large2", "cas large3 1 2", "get large4"]
     {
         writer.request(line).unwrap();
     }
+
     let run = writer.data.run().unwrap().clone();
     writer.next_run();
     let old = run.base.as_ref().unwrap().stores().next().unwrap();
     let new = writer.playground.base().unwrap().stores().next().unwrap();
+
+    // In the end, only `a` and `large2` have changed.
     let written = keys::written_keys(&run);
     assert_eq!(keys::differences_among(&written, &old, &new).unwrap().len(), 2);
+
     for missing in ["a", "large2"] {
         let others = written.iter().copied().filter(|key| key.as_str() != missing).collect();
         assert!(keys::differences_among(&others, &old, &new).is_none(), "{missing}");

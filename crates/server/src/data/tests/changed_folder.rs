@@ -22,7 +22,7 @@ fn replace_by_rename(file: &Path, text: &str) {
     fs::rename(file.with_extension("copy"), file).unwrap();
 }
 
-/// Each of these gets the journal and a backup of it.
+/// Ways for another program to change the journal, given its path and an older backup.
 const CHANGES: [fn(&Path, &str); 4] = [
     |file, backup| fs::write(file, backup).unwrap(),
     replace_by_rename,
@@ -31,18 +31,21 @@ const CHANGES: [fn(&Path, &str); 4] = [
 ];
 
 #[test]
-fn a_journal_that_was_changed_is_rewritten_and_the_other_file_is_kept() {
+fn an_externally_changed_journal_is_set_aside_and_rewritten() {
     let edit: fn(&Path, &str) = |file, _| {
         fs::write(file, fs::read_to_string(file).unwrap().replace("Oslo", "Rome")).unwrap();
         // The clock may not have advanced since the server's own write.
         fs::File::options().write(true).open(file).unwrap().set_modified(UNIX_EPOCH).unwrap();
     };
+
     for (case, change) in CHANGES.into_iter().chain([edit]).enumerate() {
         let folder = tempdir().unwrap();
         let (mut writer, backup) = store_and_backup(folder.path());
+
         change(&folder.path().join(JOURNAL), &backup);
         let found = fs::read(folder.path().join(JOURNAL)).ok();
         assert!(writer.data.needs_sync(), "{case}");
+
         writer.set("color", "blue").unwrap();
         writer.assert_stored();
         assert_eq!(fs::read(folder.path().join("found-1.journal")).ok(), found, "{case}");
@@ -51,11 +54,13 @@ fn a_journal_that_was_changed_is_rewritten_and_the_other_file_is_kept() {
 
 #[cfg(unix)]
 #[test]
-fn a_change_in_the_middle_of_a_write_never_loses_it_once_it_is_acknowledged() {
+fn an_acknowledged_write_survives_an_external_change_at_any_moment() {
     for (case, change) in CHANGES.into_iter().enumerate() {
         for moment in 0..12 {
             let folder = tempdir().unwrap();
             let (mut writer, backup) = store_and_backup(folder.path());
+
+            // No operation fails, but the journal changes just before the one numbered `moment`.
             let (disk, file) = (FaultyDisk::at(folder.path()), folder.path().join(JOURNAL));
             let mut operations = 0..;
             disk.fail(move |_, _| {
@@ -64,6 +69,7 @@ fn a_change_in_the_middle_of_a_write_never_loses_it_once_it_is_acknowledged() {
                 }
                 None
             });
+
             let is_acknowledged = writer.set("color", "blue").is_ok();
             disk.repair();
             // A change after the last check is the same as one after the response.
@@ -81,10 +87,13 @@ fn an_exact_copy_of_the_journal_is_used_as_it_is() {
     let folder = tempdir().unwrap();
     let (mut writer, _) = store_and_backup(folder.path());
     let before = writer.journal();
+
     replace_by_rename(&folder.path().join(JOURNAL), &before);
     writer.set("color", "blue").unwrap();
+
     writer.assert_stored();
-    assert!(writer.journal().starts_with(&before) && contents(folder.path()).len() == 2);
+    assert!(writer.journal().starts_with(&before));
+    assert_eq!(contents(folder.path()).len(), 2, "only the journal and the lock exist");
 }
 
 #[cfg(unix)]
@@ -92,20 +101,24 @@ fn an_exact_copy_of_the_journal_is_used_as_it_is() {
 fn a_lock_that_was_removed_is_taken_again() {
     let folder = tempdir().unwrap();
     let (mut writer, _) = store_and_backup(folder.path());
+
     fs::remove_file(folder.path().join("lock")).unwrap();
     assert!(writer.data.needs_sync());
+
     writer.set("color", "blue").unwrap();
     assert!(matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_))));
 }
 
 #[cfg(unix)]
 #[test]
-fn a_folder_that_was_removed_refuses_writes_until_it_exists_again() {
+fn writes_fail_while_the_folder_is_missing() {
     let parent = tempdir().unwrap();
     let folder = parent.path().join("data");
     let (mut writer, _) = store_and_backup(&folder);
+
     fs::remove_dir_all(&folder).unwrap();
     assert!(writer.set("color", "blue").is_err());
+
     fs::create_dir(&folder).unwrap();
     writer.sync().unwrap();
     writer.assert_stored();
@@ -119,6 +132,8 @@ fn a_linked_journal_is_followed_and_a_dangling_link_is_rejected() {
     drop(store_and_backup(folder.path()));
     fs::rename(&link, &target).unwrap();
     std::os::unix::fs::symlink(&target, &link).unwrap();
+
+    // The link survives appends, a new run, and a rewrite.
     let mut writer = Writer::new(folder.path());
     writer.set("color", "blue").unwrap();
     writer.next_run();
@@ -127,6 +142,7 @@ fn a_linked_journal_is_followed_and_a_dangling_link_is_rejected() {
     writer.assert_stored();
     assert!(link.is_symlink() && writer.entries().len() == 4);
 
+    // Without its target, writing, opening, and reading all fail.
     fs::remove_file(&target).unwrap();
     assert!(matches!(writer.set("size", "4"), Err(DataError::DanglingLink(_))));
     drop(writer);
@@ -146,17 +162,24 @@ fn a_journal_serves_one_server_however_many_folders_link_to_it() {
         for folder in [&one, &other] {
             std::os::unix::fs::symlink(&target, folder.path().join(JOURNAL)).unwrap();
         }
-        let is_refused =
+
+        let is_in_use =
             |folder: &TempDir| matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_)));
+
+        // The target's own folder is locked too, if the target is that folder's journal.
         let mut writer = Writer::new(one.path());
-        assert!(is_refused(&other) && is_refused(&home) == (name == JOURNAL), "{name}");
+        assert!(is_in_use(&other) && is_in_use(&home) == (name == JOURNAL), "{name}");
+
+        // A write restores the target's lock after it's removed.
         let lock = if name == JOURNAL { "lock" } else { "shop.a.lock" };
         fs::remove_file(home.path().join(lock)).unwrap();
         writer.set("color", "blue").unwrap();
-        assert!(is_refused(&other) && is_refused(&one), "{name}");
+        assert!(is_in_use(&other) && is_in_use(&one), "{name}");
         drop(writer);
+
+        // A server in the target's folder locks out the links only if it uses the same file.
         let owner = Writer::new(home.path());
-        assert_eq!(is_refused(&other), name == JOURNAL);
+        assert_eq!(is_in_use(&other), name == JOURNAL);
         drop(owner);
         assert_eq!(Writer::new(other.path()).entries().len(), 3);
     }
@@ -170,6 +193,8 @@ fn a_linked_journal_leaves_the_files_beside_its_target_alone() {
     drop(store_and_backup(folder.path()));
     fs::rename(&link, &target).unwrap();
     std::os::unix::fs::symlink(&target, &link).unwrap();
+
+    // This is the name that replacing the target's extension would give a temporary file.
     fs::write(elsewhere.path().join("shop.new"), "mine").unwrap();
     Writer::new(folder.path()).rewrite();
     assert_eq!(fs::read(elsewhere.path().join("shop.new")).unwrap(), b"mine");
@@ -185,12 +210,14 @@ fn a_parent_folder_that_cannot_be_listed_is_accepted() {
     fs::create_dir(&folder).unwrap();
     let set_mode = |mode| fs::set_permissions(&parent, fs::Permissions::from_mode(mode)).unwrap();
     set_mode(0o111);
-    // Root ignores the mode.
+
+    // Root ignores the mode, so inject the error as well.
     let disk = FaultyDisk::at(parent.path());
     disk.fail(|operation, path| {
         let is_denied = operation == FileOperation::OpenFolder && !path.ends_with("data");
         is_denied.then_some(ErrorKind::PermissionDenied)
     });
+
     let opened = DataFolder::open(&folder);
     set_mode(0o700);
     Writer::with(opened.unwrap()).set("city", "Oslo").unwrap();

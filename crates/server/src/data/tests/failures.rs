@@ -14,6 +14,8 @@ use super::*;
 fn a_restarted_store_appends_without_room_for_a_second_journal() {
     let folder = tempdir().unwrap();
     Writer::large(folder.path()).set("city", "Oslo").unwrap();
+
+    // The journal takes more than 250 kB.
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(10_000);
     for line in ["set city Rome", "delete large1"] {
@@ -24,13 +26,15 @@ fn a_restarted_store_appends_without_room_for_a_second_journal() {
 }
 
 #[test]
-fn restarts_do_not_put_off_the_compaction() {
+fn the_bytes_counted_toward_compaction_survive_a_restart() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::large(folder.path());
     writer.set("city", "Oslo").unwrap();
     let appended = writer.data.journal.appended_bytes;
+    assert!(appended > 0);
     drop(writer);
-    assert!(appended > 0 && Writer::new(folder.path()).data.journal.appended_bytes == appended);
+
+    assert_eq!(Writer::new(folder.path()).data.journal.appended_bytes, appended);
 }
 
 #[test]
@@ -39,11 +43,14 @@ fn the_error_says_how_much_space_an_append_or_a_rewrite_needs() {
         let folder = tempdir().unwrap();
         let mut writer = Writer::large(folder.path());
         writer.data.journal.file.can_append = can_append;
+
         let disk = FaultyDisk::at(folder.path());
         disk.leave_free(100);
         let why = writer.set("city", &"x".repeat(30_000)).unwrap_err();
         let DataError::Full(_, needed) = why else { panic!("{why}") };
         assert!(why.to_string().contains(&format!("about {} kB", needed.div_ceil(1_000))), "{why}");
+
+        // The estimate is accurate to within 5%.
         disk.leave_free(needed * 95 / 100);
         assert!(writer.sync().is_err());
         disk.leave_free(needed * 105 / 100);
@@ -58,6 +65,8 @@ fn a_write_takes_back_the_space_that_a_compaction_is_using() {
     let mut writer = Writer::large(folder.path());
     writer.begin_compaction();
     writer.await_compaction();
+
+    // The compacted journal is still waiting in its temporary file.
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(0);
     writer.set("city", "Oslo").unwrap();
@@ -71,7 +80,9 @@ fn a_small_store_begins_its_next_run_without_room_for_a_second_journal() {
     writer.set("large", &"x".repeat(50_000)).unwrap();
     writer.next_run();
     writer.sync().unwrap();
-    assert!(!writer.journal().contains("is_next_run"));
+    assert!(!writer.journal().contains("is_next_run"), "normally, the journal is rewritten");
+
+    // There's no room to rewrite the 50 kB value, so the next run has to be appended.
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(20_000);
     writer.next_run();
@@ -122,14 +133,18 @@ fn no_failed_file_operation_loses_an_acknowledged_write() {
     let mut writer = Writer::new(original.path());
     writer.set("old", "1").unwrap();
     let torn = writer.journal() + "#= 12";
+
     for seed in 0..sweep::size(2, 40) {
         let mut rng = Rng::new(seed, 0);
         let has_journal = seed % 4 != 1;
+
+        // Start the failures at each file operation in turn, until the scenario ends before them.
         for first_failure in 0.. {
             let folder = tempdir().unwrap();
             if has_journal {
                 fs::write(folder.path().join(JOURNAL), &torn).unwrap();
             }
+
             let kind = *rng.pick(&[ErrorKind::StorageFull, ErrorKind::Other]).unwrap();
             let failures = first_failure..first_failure + *rng.pick(&[1, 1, 2, 5, 1_000]).unwrap();
             println!("seed {seed}: operations {failures:?} fail with {kind:?}");
@@ -138,14 +153,18 @@ fn no_failed_file_operation_loses_an_acknowledged_write() {
             disk.fail(move |_: FileOperation, _| {
                 failures.contains(&counter.fetch_add(1, Ordering::Relaxed)).then_some(kind)
             });
+
             let mut keys = write_amid_faults(folder.path(), &disk, &mut rng);
             let has_failed = operations.load(Ordering::Relaxed) > first_failure;
             assert!(has_failed || keys.len() == 5 && first_failure > 30);
 
+            // Once the disk works again, the store reopens with every acknowledged key.
             disk.repair();
             Writer::new(folder.path()).set("new", "1").unwrap();
             keys.push(Key::new("new").unwrap());
-            keys.extend(Key::new("old").ok().filter(|_| has_journal));
+            if has_journal {
+                keys.push(Key::new("old").unwrap());
+            }
             assert_contains(disk.journal_after_power_failure().as_deref(), &keys);
             if !has_failed {
                 break;

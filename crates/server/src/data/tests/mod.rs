@@ -22,7 +22,7 @@ use tempfile::{TempDir, tempdir};
 use super::record::Label;
 use super::*;
 
-/// A cluster whose actions go into a data folder.
+/// A simulated cluster that records its actions in a data folder.
 struct Writer {
     data: DataFolder,
     playground: Playground,
@@ -40,7 +40,8 @@ impl Writer {
         Self { data, playground, tracker: UpdateTracker::new(Extent::Run) }
     }
 
-    /// Its journal begins with a base that is too large to be written for each run.
+    /// Creates a store that's large enough for new runs to be appended to its journal. A small
+    /// store's journal is rewritten instead.
     fn large(folder: &Path) -> Self {
         let mut writer = Self::new(folder);
         for number in 0..5 {
@@ -59,7 +60,7 @@ impl Writer {
         self.sync().unwrap();
     }
 
-    fn act(&mut self, line: &str) -> Result<(), DataError> {
+    fn run_command(&mut self, line: &str) -> Result<(), DataError> {
         self.playground.apply(Input::Console(line.to_string())).unwrap();
         self.sync()
     }
@@ -82,22 +83,22 @@ impl Writer {
         self.sync()
     }
 
-    fn note(&mut self) {
+    fn queue_changes(&mut self) {
         if let Some(change) = RunChange::since(&mut self.tracker, &self.playground) {
             self.data.queue_change(change);
         }
     }
 
     fn sync(&mut self) -> Result<(), DataError> {
-        self.note();
+        self.queue_changes();
         self.data.sync(true)
     }
 
     fn next_run(&mut self) {
         self.playground.finish_run();
-        self.note();
+        self.queue_changes();
         assert!(self.playground.begin_next_run());
-        self.note();
+        self.queue_changes();
     }
 
     fn journal(&self) -> String {
@@ -111,17 +112,17 @@ impl Writer {
 }
 
 /// A folder whose journal has three records, and the journal's length after each.
-fn folder() -> (TempDir, [usize; 3]) {
+fn folder_with_three_records() -> (TempDir, [usize; 3]) {
     let folder = tempdir().unwrap();
     let mut writer = Writer::new(folder.path());
     let lengths = ["kill n1", "kill n2", "kill n3"].map(|line| {
-        writer.act(line).unwrap();
+        writer.run_command(line).unwrap();
         fs::read(folder.path().join(JOURNAL)).unwrap().len()
     });
     (folder, lengths)
 }
 
-fn actions(data: &DataFolder) -> usize {
+fn action_count(data: &DataFolder) -> usize {
     data.run().unwrap().archive.branches[0].recording.actions.len()
 }
 
@@ -137,46 +138,53 @@ fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     contents
 }
 
-/// The sentence with which a folder is refused. Its files must stay as they are.
-fn refusal(folder: &Path) -> String {
+/// Returns the error from opening `folder`, and checks that the attempt changed no files.
+fn open_error(folder: &Path) -> DataError {
     let before = contents(folder);
-    let why = DataFolder::open(folder).err().expect("a refusal").to_string();
+    let error = DataFolder::open(folder).err().expect("the folder should be rejected");
     assert_eq!(contents(folder), before);
-    why
+    error
 }
 
 #[test]
 fn a_record_that_is_cut_anywhere_is_dropped() {
-    let (folder, [_, second, third]) = folder();
+    let (folder, [_, second, third]) = folder_with_three_records();
     let file = folder.path().join(JOURNAL);
     let whole = fs::read(&file).unwrap();
     let before = journal::parse(&whole[..second]).unwrap();
+
+    // A crash may truncate the third record, or leave the rest of it filled with zeros.
     for end in second + 1..third {
         for zeros in [0, third - end] {
             let cut = journal::parse(&[&whole[..end], &vec![0; zeros]].concat()).unwrap();
             assert!(cut.length == second && cut.run == before.run, "cut at {end}");
         }
     }
+
+    // Opening the folder moves the partial record to a file of its own.
     fs::write(&file, &whole[..third - 5]).unwrap();
-    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 2);
+    assert_eq!(action_count(&DataFolder::open(folder.path()).unwrap()), 2);
     assert_eq!(journal::parse(&fs::read(&file).unwrap()), Ok(before), "the file is repaired");
     assert_eq!(fs::read(folder.path().join("dropped-1.bin")).unwrap(), whole[second..third - 5]);
 }
 
 #[test]
-fn any_sectors_of_the_last_record_may_be_missing_but_none_of_an_earlier_one() {
-    let (folder, [first, ..]) = folder();
+fn zeroed_sectors_are_tolerated_only_in_the_last_record() {
+    let (folder, [first, ..]) = folder_with_three_records();
     let beginning = &fs::read(folder.path().join(JOURNAL)).unwrap()[..first];
     let state = journal::parse(beginning).unwrap().state;
     let record = |bytes| {
         record::encode(Label::Run(state), &format!("at 1s 9 set a {}\n", "x".repeat(bytes)))
     };
-    // A sector begins at each place of the last record's header once.
+
+    // The padding moves the boundary between two 512-byte sectors through the last record's header.
     for padding in 0..512 {
         let (earlier, last) = (record(1_100 + padding), record(1_000));
         let whole = [beginning, earlier.as_bytes(), last.as_bytes()].concat();
         let lengths = [first, first + earlier.len(), whole.len()];
-        let without = |sectors: u32, record: usize| {
+
+        // Parses the journal after zeroing the sectors of a record that a bit mask selects.
+        let parse_with_zeroed = |sectors: u32, record: usize| {
             let (start, end) = (lengths[record - 1], lengths[record]);
             let mut bytes = whole.clone();
             for sector in
@@ -186,22 +194,28 @@ fn any_sectors_of_the_last_record_may_be_missing_but_none_of_an_earlier_one() {
             }
             journal::parse(&bytes).map(|journal| journal.length)
         };
+
+        // Only sample the paddings that leave the header far from a boundary.
         if lengths[1] % 512 < 450 && padding % 64 != 0 {
             continue;
         }
+
+        // Skip the mask for the fourth sector alone, because a record may not reach it.
         for sectors in (1..16).filter(|sectors| *sectors != 0b1000) {
-            assert_eq!(without(sectors, 2), Ok(lengths[1]), "{padding}, {sectors:b}");
-            assert!(without(sectors, 1).is_err(), "{padding}, {sectors:b}");
+            assert_eq!(parse_with_zeroed(sectors, 2), Ok(lengths[1]), "{padding}, {sectors:b}");
+            assert!(parse_with_zeroed(sectors, 1).is_err(), "{padding}, {sectors:b}");
         }
     }
 }
 
 #[test]
-fn any_changed_byte_is_refused() {
-    let (folder, [first, ..]) = folder();
+fn a_journal_with_any_changed_byte_is_rejected() {
+    let (folder, [first, ..]) = folder_with_three_records();
     let file = folder.path().join(JOURNAL);
     let whole = fs::read(&file).unwrap();
     let changed = |at: usize| [&whole[..at], &[whole[at] ^ 1], &whole[at + 1..]].concat();
+
+    // Changing the version number from 2 to 3 looks like a newer format.
     let version = "# Kvorum journal, version ".len();
     assert_eq!(journal::parse(&changed(version)), Err(JournalError::Newer));
     for at in (0..whole.len()).filter(|at| *at != version) {
@@ -210,50 +224,81 @@ fn any_changed_byte_is_refused() {
             "byte {at}"
         );
     }
+
+    // The error points to the first line of the damaged record.
     fs::write(&file, changed(first + 60)).unwrap();
     let line = str::from_utf8(&whole[..first]).unwrap().lines().count() + 1;
-    assert!(refusal(folder.path()).contains(&format!("run.journal is damaged at line {line},")));
+    let error = open_error(folder.path());
+    let DataError::Damaged { file: damaged_file, line: damaged_line, .. } = error else {
+        panic!("{error}")
+    };
+    assert_eq!((damaged_file, damaged_line), (file, line));
+}
+
+#[test]
+fn a_truncated_first_record_is_reported_as_damage() {
+    let (folder, [first, ..]) = folder_with_three_records();
+    let file = folder.path().join(JOURNAL);
+    let whole = fs::read(&file).unwrap();
+
+    // The first record is written atomically, so a crash can't explain this.
     for end in [0, first - 1] {
         fs::write(&file, &whole[..end]).unwrap();
-        assert!(refusal(folder.path()).contains("is damaged"), "no crash cuts the first record");
+        let error = open_error(folder.path());
+        assert!(matches!(error, DataError::Damaged { .. }), "{error}");
     }
 }
 
 #[test]
-fn files_of_a_newer_version_and_a_damaged_class_are_refused() {
-    for (name, text, expected) in [
-        (JOURNAL, "# Kvorum journal, version 3\n", "written by a newer version of Kvorum"),
-        (CLASS, r#"{"version":2}"#, "written by a newer version of Kvorum"),
-        (CLASS, r#"{"version":1,"token":"#, "class.json is damaged at line 1"),
-    ] {
-        let (folder, _) = folder();
+fn files_from_a_newer_version_are_rejected() {
+    for (name, text) in [(JOURNAL, "# Kvorum journal, version 3\n"), (CLASS, r#"{"version":2}"#)] {
+        let (folder, _) = folder_with_three_records();
         fs::write(folder.path().join(name), text).unwrap();
-        assert!(refusal(folder.path()).contains(expected), "{text}");
+
+        let error = open_error(folder.path());
+        assert!(matches!(&error, DataError::Newer(file) if file.ends_with(name)), "{error}");
     }
+}
+
+#[test]
+fn a_truncated_class_file_is_reported_as_damage() {
+    let (folder, _) = folder_with_three_records();
+    fs::write(folder.path().join(CLASS), r#"{"version":1,"token":"#).unwrap();
+
+    let error = open_error(folder.path());
+    assert!(
+        matches!(&error, DataError::Damaged { file, line: 1, .. } if file.ends_with(CLASS)),
+        "{error}"
+    );
 }
 
 #[test]
 fn a_folder_serves_one_server_at_a_time() {
-    let (folder, _) = folder();
+    let (folder, _) = folder_with_three_records();
     let first = DataFolder::open(folder.path()).unwrap();
     assert!(matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_))));
+
     drop(first);
-    assert_eq!(actions(&DataFolder::open(folder.path()).unwrap()), 3);
+    assert_eq!(action_count(&DataFolder::open(folder.path()).unwrap()), 3);
 }
 
 #[test]
-fn a_folder_that_cannot_be_written_is_refused() {
-    let (folder, _) = folder();
-    let why = DataFolder::open(&folder.path().join(JOURNAL).join("data")).err().unwrap();
-    assert!(why.to_string().contains("data can't be written: "), "{why}");
+fn a_folder_that_cannot_be_created_is_reported_as_unwritable() {
+    let (folder, _) = folder_with_three_records();
+    let below_a_file = folder.path().join(JOURNAL).join("data");
+
+    let error = DataFolder::open(&below_a_file).err().unwrap();
+    assert!(matches!(&error, DataError::Unwritable(path, _) if *path == below_a_file), "{error}");
 }
 
 #[test]
-fn a_cluster_that_only_idles_is_not_written() {
+fn a_step_without_an_action_needs_no_sync() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::new(folder.path());
-    writer.act("kill n1").unwrap();
+    writer.run_command("kill n1").unwrap();
+
     writer.playground.apply(Input::Step).unwrap();
     writer.data.queue_change(RunChange::since(&mut writer.tracker, &writer.playground).unwrap());
+
     assert!(!writer.data.needs_sync());
 }

@@ -8,14 +8,14 @@ use super::*;
 const SPACE_NEEDED: &str = "kB of free space";
 
 fn set(live_run: &mut StoreRun, key: usize, value: &str) -> String {
-    ask(live_run, "set", &format!("key=k{key}&value={value}"))
+    send_request(live_run, "set", &format!("key=k{key}&value={value}"))
 }
 
 /// Checks that the first key can be read in every way.
 #[track_caller]
 fn assert_reads_work(live_run: &mut StoreRun) {
-    assert_eq!(ask(live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
-    assert_eq!(ask(live_run, "keys", "prefix=city"), r#"{"keys":["city"]}"#);
+    assert_eq!(send_request(live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
+    assert_eq!(send_request(live_run, "keys", "prefix=city"), r#"{"keys":["city"]}"#);
     assert!(live_run.dump().unwrap().next().unwrap().contains("Oslo"));
 }
 
@@ -27,7 +27,7 @@ fn assert_reports_needed_space(response: &str) {
 /// Returns a store whose next run never fits on the disk, although each single write does.
 fn with_postponed_run(folder: &TempDir) -> (StoreRun, FaultyDisk) {
     let mut live_run = start(folder);
-    ask(&mut live_run, "set", "key=city&value=Oslo");
+    send_request(&mut live_run, "set", "key=city&value=Oslo");
     let mut key = 0;
     while !Feed::is_run_complete(&live_run.playground) {
         set(&mut live_run, key, &"x".repeat(60_000));
@@ -37,7 +37,7 @@ fn with_postponed_run(folder: &TempDir) -> (StoreRun, FaultyDisk) {
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(100_000);
     assert_reports_needed_space(&set(&mut live_run, 0, "1"));
-    assert!(set(&mut live_run, 0, "1").contains("success"));
+    assert_eq!(set(&mut live_run, 0, "1"), SUCCESS);
     (live_run, disk)
 }
 
@@ -51,29 +51,30 @@ fn reads_keep_working_after_writes_have_filled_a_postponed_run() {
         loop {
             disk.leave_free(100_000);
             let response = set(&mut live_run, 0, &"x".repeat(value_bytes));
-            if !response.contains("success") {
+            if response != SUCCESS {
                 break assert_reports_needed_space(&response);
             }
         }
     }
 
+    // Reads work and writes fail, both before and after a restart.
     for is_restarted in [false, true] {
         if is_restarted {
             drop(live_run);
             live_run = start(&folder);
         }
         for _ in 0..2 {
-            let health = ask(&mut live_run, "health", "");
+            let health = send_request(&mut live_run, "health", "");
             assert!(health.ends_with("kB of free space."), "{health}");
             assert_reads_work(&mut live_run);
-            assert_reports_needed_space(&ask(&mut live_run, "delete", "key=city"));
+            assert_reports_needed_space(&send_request(&mut live_run, "delete", "key=city"));
             live_run.tick(RealTime::from_secs(10));
         }
     }
 
     disk.repair();
-    assert!(set(&mut live_run, 0, "1").contains("success"));
-    assert!(ask(&mut live_run, "health", "").contains("healthy"));
+    assert_eq!(set(&mut live_run, 0, "1"), SUCCESS);
+    assert_healthy(&mut live_run);
     assert_reads_work(&mut live_run);
 }
 
@@ -83,29 +84,29 @@ fn reads_alone_cannot_fill_a_postponed_run() {
     let (mut live_run, _disk) = with_postponed_run(&folder);
 
     for _ in 0..LIMITS.actions {
-        assert_eq!(ask(&mut live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
+        assert_eq!(send_request(&mut live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
     }
 
-    assert!(set(&mut live_run, 0, "2").contains("success"), "a small write still fits");
+    assert_eq!(set(&mut live_run, 0, "2"), SUCCESS, "a small write still fits");
 }
 
 #[test]
 fn a_server_that_starts_on_a_full_disk_is_unhealthy_before_its_first_write() {
     let folder = tempfile::tempdir().unwrap();
-    ask(&mut start(&folder), "set", "key=city&value=Oslo");
+    send_request(&mut start(&folder), "set", "key=city&value=Oslo");
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(0);
 
     let mut live_run = start(&folder);
-    assert_reports_needed_space(&ask(&mut live_run, "health", ""));
+    assert_reports_needed_space(&send_request(&mut live_run, "health", ""));
     assert_reads_work(&mut live_run);
 
     // A retry has nothing to write, but that doesn't mean that there's space.
     assert!(live_run.retry_failed_sync().is_err());
 
     disk.repair();
-    assert!(set(&mut live_run, 0, "1").contains("success"));
-    assert!(ask(&mut live_run, "health", "").contains("healthy"));
+    assert_eq!(set(&mut live_run, 0, "1"), SUCCESS);
+    assert_healthy(&mut live_run);
 }
 
 #[test]
@@ -120,7 +121,7 @@ fn reads_work_and_errors_name_the_space_on_a_disk_of_any_size() {
 
         let folder = tempfile::tempdir().unwrap();
         let mut live_run = start(&folder);
-        ask(&mut live_run, "set", "key=city&value=Oslo");
+        send_request(&mut live_run, "set", "key=city&value=Oslo");
         let disk = FaultyDisk::at(folder.path());
         disk.leave_free(disk_bytes);
 
@@ -128,13 +129,13 @@ fn reads_work_and_errors_name_the_space_on_a_disk_of_any_size() {
         let mut failed_writes = 0;
         for key in 0.. {
             let response = set(&mut live_run, key, &"x".repeat(rng.range(0..=60_000) as usize));
-            if response.contains("success") {
+            if response == SUCCESS {
                 acked_keys.push(key);
                 continue;
             }
 
             assert_reports_needed_space(&response);
-            assert_reports_needed_space(&ask(&mut live_run, "health", ""));
+            assert_reports_needed_space(&send_request(&mut live_run, "health", ""));
             assert_reads_work(&mut live_run);
 
             failed_writes += 1;
@@ -149,8 +150,12 @@ fn reads_work_and_errors_name_the_space_on_a_disk_of_any_size() {
         assert_reads_work(&mut live_run);
 
         disk.repair();
-        assert!(ask(&mut live_run, "set", "key=size&value=3").contains("success"));
-        let stored_keys = ask(&mut live_run, "keys", "");
-        assert!(acked_keys.iter().all(|key| stored_keys.contains(&format!(r#""k{key}""#))));
+        assert_succeeds(&mut live_run, "set", "key=size&value=3");
+        let listing: serde_json::Value =
+            serde_json::from_str(&send_request(&mut live_run, "keys", "")).unwrap();
+        let stored_keys = listing["keys"].as_array().unwrap();
+        for key in acked_keys {
+            assert!(stored_keys.contains(&serde_json::json!(format!("k{key}"))), "k{key} was lost");
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The live run on a test's clock.
+//! Tests the store's requests and durability, with a clock that the test controls.
 
 mod full_disk;
 mod pages;
@@ -6,7 +6,7 @@ mod pages;
 use std::fs;
 
 use kvorum_hub_protocol::StoreRequest;
-use kvorum_script::parse_form;
+use kvorum_script::{CurlAnswer, parse_form};
 use tempfile::TempDir;
 use test_support::sweep;
 use tokio::sync::oneshot;
@@ -14,78 +14,110 @@ use tokio::sync::oneshot;
 use super::*;
 use crate::data::faults::FaultyDisk;
 
+const SUCCESS: &str = r#"{"status":"success"}"#;
+
 fn start(folder: &TempDir) -> StoreRun {
     StoreRun::new(None, Some(DataFolder::open(folder.path()).unwrap()))
 }
 
-/// Asks as the loop of the live run does, without any real time.
-fn ask(live_run: &mut StoreRun, path: &str, query: &str) -> String {
-    let (requester, mut answer) = oneshot::channel();
+/// Queues a request. Its response arrives when the batch is finished.
+fn submit(live_run: &mut StoreRun, path: &str, query: &str) -> oneshot::Receiver<CurlAnswer> {
+    let (requester, response) = oneshot::channel();
     let parameters = parse_form(query.as_bytes()).unwrap();
     let request = StoreRequest { path: path.into(), parameters, client: None };
     live_run.submit(request.into(), requester);
+    response
+}
+
+/// Sends a request in a batch of its own, and returns the body of the response.
+fn send_request(live_run: &mut StoreRun, path: &str, query: &str) -> String {
+    let mut response = submit(live_run, path, query);
     live_run.finish_batch();
-    answer.try_recv().expect("an answer at once").body
+    response.try_recv().expect("an immediate response").body
+}
+
+#[track_caller]
+fn assert_succeeds(live_run: &mut StoreRun, path: &str, query: &str) {
+    assert_eq!(send_request(live_run, path, query), SUCCESS);
+}
+
+#[track_caller]
+fn assert_healthy(live_run: &mut StoreRun) {
+    assert_eq!(send_request(live_run, "health", ""), r#"{"status":"healthy"}"#);
 }
 
 #[test]
-fn a_monitor_that_reads_every_ten_seconds_fills_nothing() {
+fn periodic_reads_grow_neither_the_journal_nor_the_history() {
     let hours = sweep::size(5, 7 * 24);
     let folder = tempfile::tempdir().unwrap();
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
     let mut live_run = start(&folder);
-    ask(&mut live_run, "set", "key=city&value=Oslo");
+    send_request(&mut live_run, "set", "key=city&value=Oslo");
     let before = journal();
+
+    // Read once every 10 seconds.
     for _ in 0..hours * 360 {
-        assert_eq!(ask(&mut live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
+        assert_eq!(send_request(&mut live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
         for _ in 0..100 {
             live_run.tick(RealTime::from_millis(100));
         }
     }
+
     let playground = &live_run.playground;
     assert!(playground.base().is_some() && playground.recording().actions.len() < 2_000);
     assert!(journal() == before, "reads write nothing");
-    ask(&mut live_run, "set", "key=size&value=3");
+
+    // A later write is still stored correctly.
+    send_request(&mut live_run, "set", "key=size&value=3");
     drop(live_run);
-    assert_eq!(ask(&mut start(&folder), "keys", ""), r#"{"keys":["city","size"]}"#);
+    assert_eq!(send_request(&mut start(&folder), "keys", ""), r#"{"keys":["city","size"]}"#);
 }
 
 #[test]
-fn a_dump_shows_one_instant_and_neither_it_nor_health_retries_a_failed_disk() {
+fn dumps_and_health_checks_do_not_retry_a_failed_write() {
     let folder = tempfile::tempdir().unwrap();
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
     let mut live_run = start(&folder);
-    ask(&mut live_run, "set", "key=city&value=Oslo");
+    send_request(&mut live_run, "set", "key=city&value=Oslo");
     let early = live_run.dump().unwrap();
+
     let (before, disk) = (journal(), FaultyDisk::at(folder.path()));
     disk.leave_free(0);
-    assert!(ask(&mut live_run, "set", "key=city&value=Rome").contains("can't be written"));
+    assert!(send_request(&mut live_run, "set", "key=city&value=Rome").contains("can't be written"));
+
+    // Although the disk works again, nothing is written, and both dumps have the old value.
     disk.repair();
-    assert!(ask(&mut live_run, "health", "").contains("can't be written"));
+    assert!(send_request(&mut live_run, "health", "").contains("can't be written"));
     for dump in [early, live_run.dump().unwrap()] {
         assert_eq!(dump.collect::<String>(), "{\"key\":\"city\",\"value\":\"Oslo\"}\n");
     }
     assert!(journal() == before);
-    assert!(ask(&mut live_run, "set", "key=size&value=3").contains("success"));
-    assert!(ask(&mut live_run, "health", "").contains("healthy"));
+
+    // Only the next write retries.
+    assert_succeeds(&mut live_run, "set", "key=size&value=3");
+    assert_healthy(&mut live_run);
 }
 
 #[test]
-fn a_large_store_appends_its_next_runs_also_after_some_without_a_write() {
+fn a_large_store_appends_new_runs_even_after_runs_without_writes() {
     let folder = tempfile::tempdir().unwrap();
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
     let fill = |live_run: &mut StoreRun, letter: &str| {
         for key in 0..7 {
-            ask(live_run, "set", &format!("key=k{key}&value={}", letter.repeat(60_000)));
+            send_request(live_run, "set", &format!("key=k{key}&value={}", letter.repeat(60_000)));
         }
     };
     let mut live_run = start(&folder);
     fill(&mut live_run, "a");
     let before = journal();
+
     fill(&mut live_run, "b");
-    assert!(live_run.playground.drop_history() && live_run.playground.drop_history());
-    ask(&mut live_run, "delete", "key=k3");
+    // Start two more runs without a write in between.
+    assert!(live_run.playground.drop_history());
+    assert!(live_run.playground.drop_history());
+    send_request(&mut live_run, "delete", "key=k3");
     assert!(live_run.saved_run().earlier_runs() > 3 && journal().starts_with(&before));
+
     let dump = live_run.dump().unwrap();
     drop(live_run);
     assert!(start(&folder).dump().unwrap().eq(dump));
@@ -99,10 +131,7 @@ fn a_large_store_ends_its_runs_between_batches() {
     let mut live_run = StoreRun::new(None, None);
     for batch in 0..BATCHES_UNTIL_LARGE + 3 {
         for key in 0..BATCH_SIZE {
-            let parameters = parse_form(format!("key={batch}-{key}&value=1").as_bytes()).unwrap();
-            let request = StoreRequest { path: "set".into(), parameters, client: None };
-            let (requester, _response) = oneshot::channel();
-            live_run.submit(request.into(), requester);
+            submit(&mut live_run, "set", &format!("key={batch}-{key}&value=1"));
         }
         live_run.finish_batch();
 
@@ -113,20 +142,28 @@ fn a_large_store_ends_its_runs_between_batches() {
 }
 
 #[test]
-fn a_full_disk_refuses_writes_until_there_is_room() {
+fn a_full_disk_rejects_writes_until_there_is_room() {
     let folder = tempfile::tempdir().unwrap();
     let mut live_run = start(&folder);
-    ask(&mut live_run, "set", "key=a&value=1");
+    send_request(&mut live_run, "set", "key=a&value=1");
+
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(0);
-    assert!(ask(&mut live_run, "set", "key=a&value=2").contains("disk is full"));
-    let why = ask(&mut live_run, "set", "key=b&value=3");
+    assert!(send_request(&mut live_run, "set", "key=a&value=2").contains("disk is full"));
+
+    // A later write is rejected outright, so its error doesn't say that it "may" take effect.
+    let why = send_request(&mut live_run, "set", "key=b&value=3");
     assert!(why.contains("disk is full") && !why.contains("may"), "{why}");
-    assert_eq!(ask(&mut live_run, "get", "key=a"), r#"{"value":"1"}"#, "reads use the disk");
+    assert_eq!(
+        send_request(&mut live_run, "get", "key=a"),
+        r#"{"value":"1"}"#,
+        "reads use the disk"
+    );
+
     disk.repair();
-    assert!(ask(&mut live_run, "set", "key=c&value=4").contains("success"));
+    assert_succeeds(&mut live_run, "set", "key=c&value=4");
     drop(live_run);
-    assert_eq!(ask(&mut start(&folder), "keys", ""), r#"{"keys":["a","c"]}"#);
+    assert_eq!(send_request(&mut start(&folder), "keys", ""), r#"{"keys":["a","c"]}"#);
 }
 
 #[test]
@@ -135,44 +172,55 @@ fn a_nearly_full_disk_accepts_small_writes_after_a_restart_and_after_a_large_one
     let large = "x".repeat(60_000);
     let mut live_run = start(&folder);
     for key in 0..7 {
-        ask(&mut live_run, "set", &format!("key=k{key}&value={large}"));
+        send_request(&mut live_run, "set", &format!("key=k{key}&value={large}"));
     }
     drop(live_run);
+
     let disk = FaultyDisk::at(folder.path());
     disk.leave_free(20_000);
     let mut live_run = start(&folder);
-    assert!(ask(&mut live_run, "set", "key=a&value=1").contains("success"));
-    let why = ask(&mut live_run, "set", &format!("key=large&value={large}"));
+    assert_succeeds(&mut live_run, "set", "key=a&value=1");
+
+    let why = send_request(&mut live_run, "set", &format!("key=large&value={large}"));
     assert!(why.contains("needs about 61 kB"), "{why}");
-    assert!(ask(&mut live_run, "delete", "key=k0").contains("success"));
-    assert!(ask(&mut live_run, "health", "").contains("healthy"));
+    assert_succeeds(&mut live_run, "delete", "key=k0");
+    assert_healthy(&mut live_run);
+
     let keys = r#"{"keys":["a","k1","k2","k3","k4","k5","k6"]}"#;
-    assert_eq!(ask(&mut live_run, "keys", ""), keys);
+    assert_eq!(send_request(&mut live_run, "keys", ""), keys);
     drop(live_run);
-    assert_eq!(ask(&mut start(&folder), "keys", ""), keys);
+    assert_eq!(send_request(&mut start(&folder), "keys", ""), keys);
 }
 
 #[test]
 fn a_nearly_full_disk_accepts_small_writes_even_if_the_next_run_does_not_fit() {
     let large = "x".repeat(60_000);
     let mut postponed = 0;
+
+    // At least one of these sizes completes a run just before the disk fills up.
     for count in 3..=6 {
         let folder = tempfile::tempdir().unwrap();
         let mut live_run = start(&folder);
         for key in 0..count {
-            ask(&mut live_run, "set", &format!("key=k{key}&value={large}"));
+            send_request(&mut live_run, "set", &format!("key=k{key}&value={large}"));
         }
         let is_complete = Feed::is_run_complete(&live_run.playground);
         let runs = live_run.saved_run().earlier_runs();
+
         let disk = FaultyDisk::at(folder.path());
         disk.leave_free(20_000);
-        assert!(ask(&mut live_run, "set", &format!("key=large&value={large}")).contains("is full"));
+        assert!(
+            send_request(&mut live_run, "set", &format!("key=large&value={large}"))
+                .contains("is full")
+        );
         for key in ["a", "b", "c"] {
-            let answer = ask(&mut live_run, "set", &format!("key={key}&value=1"));
-            assert!(answer.contains("success"), "{count}, {key}: {answer}");
+            let answer = send_request(&mut live_run, "set", &format!("key={key}&value=1"));
+            assert_eq!(answer, SUCCESS, "{count}, {key}");
             live_run.tick(RealTime::from_secs(10));
-            assert!(ask(&mut live_run, "health", "").contains("healthy"), "{count}, {key}");
+            assert_healthy(&mut live_run);
         }
+
+        // The next run is postponed until there's room for it.
         if is_complete {
             postponed += 1;
             assert_eq!(live_run.saved_run().earlier_runs(), runs);
@@ -180,8 +228,9 @@ fn a_nearly_full_disk_accepts_small_writes_even_if_the_next_run_does_not_fit() {
             live_run.tick(RealTime::from_secs(10));
             assert_eq!(live_run.data.as_ref().unwrap().run().unwrap().earlier_runs(), runs + 1);
         }
+
         drop(live_run);
-        let keys = ask(&mut start(&folder), "keys", "");
+        let keys = send_request(&mut start(&folder), "keys", "");
         assert!(keys.starts_with(r#"{"keys":["a","b","c","k0""#), "{keys}");
         assert!(keys.ends_with(&format!(r#""k{}"]}}"#, count - 1)), "{keys}");
     }
@@ -193,39 +242,44 @@ fn a_nearly_full_disk_accepts_small_writes_even_if_the_next_run_does_not_fit() {
 fn a_server_whose_lock_was_taken_over_serves_nothing_and_overwrites_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let mut first = start(&folder);
-    ask(&mut first, "set", "key=city&value=Oslo");
+    send_request(&mut first, "set", "key=city&value=Oslo");
+
     fs::remove_file(folder.path().join("lock")).unwrap();
     let mut second = start(&folder);
-    assert!(ask(&mut second, "set", "key=city&value=Rome").contains("success"));
+    assert_succeeds(&mut second, "set", "key=city&value=Rome");
+
+    // While the second server runs, the first one rejects everything.
     let requests = [("get", "key=city"), ("set", "key=city&value=Bern"), ("keys", "")];
     for (path, query) in requests.into_iter().chain([("health", "")]) {
-        assert!(ask(&mut first, path, query).contains("Another Kvorum"), "{path}");
+        assert!(send_request(&mut first, path, query).contains("Another Kvorum"), "{path}");
     }
-    assert!(ask(&mut second, "set", "key=city&value=Riga").contains("success"));
+    assert_succeeds(&mut second, "set", "key=city&value=Riga");
     drop(second);
+
+    // Afterward, its data is out of date.
     for (path, query) in requests {
-        assert!(ask(&mut first, path, query).contains("Restart the server"), "{path}");
+        assert!(send_request(&mut first, path, query).contains("Restart the server"), "{path}");
     }
     assert!(first.dump().is_none());
+
     first.shut_down();
-    assert_eq!(ask(&mut start(&folder), "get", "key=city"), r#"{"value":"Riga"}"#);
+    assert_eq!(send_request(&mut start(&folder), "get", "key=city"), r#"{"value":"Riga"}"#);
 }
 
 #[test]
 fn a_removed_journal_is_restored_while_idle_at_a_health_check_and_at_the_exit() {
-    let occasions: [fn(&mut StoreRun); 3] = [
-        StoreRun::finish_batch,
-        |live_run| assert!(ask(live_run, "health", "").contains("healthy")),
-        StoreRun::shut_down,
-    ];
+    let occasions: [fn(&mut StoreRun); 3] =
+        [StoreRun::finish_batch, assert_healthy, StoreRun::shut_down];
     for occasion in occasions {
         let folder = tempfile::tempdir().unwrap();
         let mut live_run = start(&folder);
-        ask(&mut live_run, "set", "key=city&value=Oslo");
+        send_request(&mut live_run, "set", "key=city&value=Oslo");
+
         fs::remove_file(folder.path().join("run.journal")).unwrap();
         occasion(&mut live_run);
+
         drop(live_run);
-        assert_eq!(ask(&mut start(&folder), "get", "key=city"), r#"{"value":"Oslo"}"#);
+        assert_eq!(send_request(&mut start(&folder), "get", "key=city"), r#"{"value":"Oslo"}"#);
     }
 }
 
@@ -233,18 +287,22 @@ fn a_removed_journal_is_restored_while_idle_at_a_health_check_and_at_the_exit() 
 fn a_store_with_many_keys_has_short_runs() {
     let folder = tempfile::tempdir().unwrap();
     let mut live_run = start(&folder);
-    let mut longest = [0, 0];
+
+    // Runs get shorter at about 10,000 keys. Measure their length in actions on each side of that.
+    let mut longest_while_small = 0;
+    let mut longest_once_large = 0;
     for key in 0..11_000 {
-        let parameters = parse_form(format!("key=k{key}&value=1").as_bytes()).unwrap();
-        let request = StoreRequest { path: "set".into(), parameters, client: None };
-        live_run.submit(request.into(), oneshot::channel().0);
+        submit(&mut live_run, "set", &format!("key=k{key}&value=1"));
         if key % 50 == 49 {
             live_run.finish_batch();
         }
-        let longest = &mut longest[usize::from(key > 10_100)];
+
+        let longest = if key > 10_100 { &mut longest_once_large } else { &mut longest_while_small };
         *longest = live_run.playground.recording().actions.len().max(*longest);
     }
-    assert_eq!(longest, [4_000, 100]);
+    assert_eq!((longest_while_small, longest_once_large), (4_000, 100));
+
+    // The short runs are all stored.
     let dump = live_run.dump().unwrap();
     drop(live_run);
     assert!(start(&folder).dump().unwrap().eq(dump));
@@ -256,11 +314,7 @@ fn a_store_accepts_any_number_of_requests_at_once() {
     let mut live_run = StoreRun::new(None, None);
     let mut responses = Vec::new();
     for key in 0..900 {
-        let parameters = parse_form(format!("key=k{key}&value=1").as_bytes()).unwrap();
-        let request = StoreRequest { path: "set".into(), parameters, client: None };
-        let (requester, response) = oneshot::channel();
-        live_run.submit(request.into(), requester);
-        responses.push(response);
+        responses.push(submit(&mut live_run, "set", &format!("key=k{key}&value=1")));
     }
 
     live_run.finish_batch();
