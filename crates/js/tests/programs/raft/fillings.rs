@@ -1,9 +1,10 @@
 //! Correct ways to fill the gaps of the stages that differ from the solutions. Each must pass.
 
+use expect_test::expect;
 use kvorum_course::{EXERCISES, ExerciseProgram};
 
 use super::styles::edited;
-use super::{play_with, source, storm_count};
+use super::{run_program, source, trial_count};
 
 const GO_BACK: &str = "Math.min(next - 1, msg.lastIndex + 1)";
 const OWN_TERM: &str = "if (this.termAt(index) !== this.currentTerm) continue;";
@@ -108,18 +109,21 @@ const FILLINGS: &[Filling] = &[
     ),
 ];
 
-/// `STORMS=200 cargo test --test programs fillings` plays all storms of the stages.
-fn failure(number: usize, program: &str) -> Option<String> {
+/// Grades `program` for exercise `number`, counting from 1, and returns why it failed.
+///
+/// `STORMS=200 cargo test --test programs fillings` runs all trials.
+fn grading_failure(number: usize, program: &str) -> Option<String> {
     let program = ExerciseProgram { stage: &EXERCISES[number - 1], source: source(program) };
-    program.play(storm_count(16), &|_| true).failed.map(|failed| failed.to_string())
+    program.play(trial_count(16), &|_| true).failed.map(|failed| failed.to_string())
 }
 
 #[test]
-fn every_correct_filling_passes() {
+fn alternative_correct_solutions_pass() {
     let failed = |(number, name, edits): &Filling| {
         let program = edited(&EXERCISES[number - 1].solution(), edits);
-        Some(format!("{name}: {}", failure(*number, &program)?))
+        Some(format!("{name}: {}", grading_failure(*number, &program)?))
     };
+
     assert_eq!(FILLINGS.iter().filter_map(failed).collect::<Vec<_>>(), [""; 0]);
 }
 
@@ -128,18 +132,28 @@ fn a_leader_may_commit_an_older_entry_that_every_node_has() {
     let program = edited(&EXERCISES[6].solution(), &[(OWN_TERM, OWN_TERM_OR_EVERYWHERE)]);
     let script = "timeout n1\nwait leader\nset a 1\nwait 20ms\ntimeout n2\nwait 150ms
         expect commit 1 on n2\nexpect term 2 on n2";
-    assert_eq!(play_with(&program, script).unwrap().wrong_step(), None);
+
+    assert_eq!(run_program(&program, script).unwrap().wrong_step(), None);
 }
 
 /// In the first edition of stages 6 and 7, the election restriction is given.
 #[test]
-fn answers_that_began_with_the_first_edition_keep_their_verdicts_and_their_lines() {
-    let (repair, commit) =
-        (include_str!("data/first-edition-6.js"), include_str!("data/first-edition-7.js"));
+fn first_edition_submissions_keep_their_verdicts_and_changed_line_counts() {
+    let repair = include_str!("data/first-edition-6.js");
+    let commit = include_str!("data/first-edition-7.js");
+
     assert_eq!([EXERCISES[5].lines_changed(repair), EXERCISES[6].lines_changed(commit)], [5, 4]);
-    assert!(failure(6, repair).unwrap().contains("but keeps entry"));
-    assert!(failure(7, commit).unwrap().contains("but doesn't commit entry"));
+
+    // Each submission has one bug...
+    expect![""].assert_eq(&grading_failure(6, repair).unwrap());
+    expect![""].assert_eq(&grading_failure(7, commit).unwrap());
+
+    // ...and passes once it's fixed.
     let cut = ("this.log[index - 1] = entries[i]; continue;", "this.log.length = index - 1;");
-    assert_eq!(failure(6, &edited(repair, &[cut])), None);
-    assert_eq!(failure(7, &edited(commit, &[("(node, count) &&", "(node, count + 1) &&")])), None);
+
+    assert_eq!(grading_failure(6, &edited(repair, &[cut])), None);
+    assert_eq!(
+        grading_failure(7, &edited(commit, &[("(node, count) &&", "(node, count + 1) &&")])),
+        None
+    );
 }

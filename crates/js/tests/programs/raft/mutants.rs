@@ -1,8 +1,9 @@
-//! The programs of `cargo xtask mutations` are correct, and a sample of the stages' mutants gets
+//! The programs of `cargo xtask mutations` are correct, and a sample of the exercises' mutants gets
 //! the right verdicts.
 
 use std::collections::BTreeSet;
 
+use expect_test::expect;
 use kvorum_course::EXERCISES;
 use kvorum_js::JavaScript;
 use kvorum_search::{BackgroundFaults, Search, SearchJudgments, run_trial};
@@ -15,7 +16,7 @@ use crate::mutation::subjects::{KEPT_RAFTS, RAFTS, gap_mutants, named_mutants, s
 use crate::mutation::survivors::Survivor;
 
 #[test]
-fn a_sample_of_the_mutants_of_each_stage_gets_the_right_verdicts() {
+fn sampled_mutants_of_each_exercise_get_the_expected_verdicts() {
     install(&JavaScript);
     for stage in &EXERCISES {
         for (name, mutant) in sample(gap_mutants(stage), 2, 0) {
@@ -26,9 +27,10 @@ fn a_sample_of_the_mutants_of_each_stage_gets_the_right_verdicts() {
 }
 
 #[test]
-fn no_independent_raft_is_accused_and_each_is_judged() {
+fn every_property_is_checked_and_holds_for_each_independent_raft() {
     install(&JavaScript);
     let search = Search::for_programs();
+
     for (name, program) in RAFTS.iter().chain(&KEPT_RAFTS) {
         let first = [Action::Program { nodes: Vec::new(), source: Source::new(*program) }];
         let mut judged = SearchJudgments::default();
@@ -37,6 +39,8 @@ fn no_independent_raft_is_accused_and_each_is_judged() {
             assert_eq!((report.finding, report.wrong_step), (None, None), "{name}, seed {seed}");
             judged.add(&run, None);
         }
+
+        // Every property was checked, and held.
         judged.judgments.retain(|(_, judgment)| !matches!(judgment, Judgment::Holds { .. }));
         let unjudged: Vec<&str> = judged.judgments.iter().map(|(property, _)| *property).collect();
         assert!(unjudged.is_empty(), "{name}: {unjudged:?}");
@@ -44,7 +48,7 @@ fn no_independent_raft_is_accused_and_each_is_judged() {
 }
 
 #[test]
-fn mutants_are_programs_and_keep_the_lines() {
+fn mutants_are_valid_javascript_and_keep_the_line_count() {
     for (name, program) in RAFTS.iter().chain(&KEPT_RAFTS) {
         for (name, mutant) in sample(named_mutants(name, program), 10, 0) {
             assert_eq!(JavaScript.check(&Source::new(&*mutant.program)), Ok(()), "{name}");
@@ -54,22 +58,23 @@ fn mutants_are_programs_and_keep_the_lines() {
 }
 
 #[test]
-fn each_listed_survivor_is_a_mutant_and_has_one_reason() {
+fn each_listed_survivor_is_a_distinct_mutant_with_a_reason() {
     let rafts = RAFTS.iter().chain(&KEPT_RAFTS).flat_map(|(name, it)| named_mutants(name, it));
     let all = EXERCISES.iter().flat_map(gap_mutants).chain(rafts);
     let mut names: BTreeSet<String> = all.map(|(name, _)| name).collect();
+
     for Survivor { name, reason, .. } in Survivor::all() {
         assert!(names.remove(name) && reason.ends_with('.'), "{name}");
     }
 }
 
 #[test]
-fn a_program_that_refuses_every_vote_is_not_accused_of_voting_twice() {
+fn denying_every_vote_is_reported_as_a_failed_election() {
     install(&JavaScript);
     let stage = &EXERCISES[6];
-    let is_it = |(name, _): &(String, _)| name.ends_with("99:25 `>=` becomes `>`");
-    let (_, mutant) = gap_mutants(stage).into_iter().find(is_it).unwrap();
+    let rejects_equal_logs = |(name, _): &(String, _)| name.ends_with("99:25 `>=` becomes `>`");
+    let (_, mutant) = gap_mutants(stage).into_iter().find(rejects_equal_logs).unwrap();
     let failure = grade(stage, &mutant).unwrap().to_string();
-    assert!(failure.starts_with("a connected majority fails to elect a leader"), "{failure}");
-    assert!(failure.contains("is at least as up to date as its own"), "{failure}");
+
+    expect![""].assert_eq(&failure);
 }

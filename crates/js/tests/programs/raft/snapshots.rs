@@ -1,5 +1,6 @@
-//! A Raft with snapshots, or with reads that need no entry, is judged and searched like any other.
+//! A Raft with snapshots, or with reads that need no entry, is checked and searched like any other.
 
+use expect_test::expect;
 use kvorum_diagnosis::{Explanation, explain, explain_stall};
 use kvorum_js::JavaScript;
 use kvorum_raft::store::Word;
@@ -10,7 +11,7 @@ use kvorum_sim::check::{Judgment, Property, WrongStep};
 use kvorum_sim::program::install;
 
 use super::styles::edited;
-use super::{play_with, searched, source};
+use super::{background, cause_lines, run_program, source, steered_search};
 
 /// The log begins with a dummy in place of the snapshot's last entry.
 const SNAPSHOTS: &str = include_str!("data/snapshots.js");
@@ -70,51 +71,53 @@ const SAVED_AS_TEXT: Edits = &[
 ];
 
 /// A leader's entries are replaced by a snapshot, and all nodes restart with theirs.
-const STORY: &str = "timeout n1\nwait leader\nset a 1\npartition n1\nset b 1 via n1 &\nwait 600ms
+const SCRIPT: &str = "timeout n1\nwait leader\nset a 1\npartition n1\nset b 1 via n1 &\nwait 600ms
     repeat 12 { set a 2 via n2 }\nheal\nwait 200ms\nkill n1\nkill n2\nkill n3\nrestart n1\nrestart n2\nrestart n3
     wait 600ms\nget a\nexpect answer value 2\nwait commit 14 on all";
 
+/// Each snapshot style, with the field that holds the snapshot's last index.
 fn styles() -> [(&'static str, String); 5] {
-    let often = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
+    let frequent_snapshots = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
     [
         ("base", SNAPSHOTS.to_owned()),
         ("base", edited(SNAPSHOTS, WITH_NO_OP)),
-        ("base", edited(SNAPSHOTS, &often)),
+        ("base", edited(SNAPSHOTS, &frequent_snapshots)),
         ("base", edited(SNAPSHOTS, SAVED_AS_TEXT)),
         ("log.0.index", edited(SNAPSHOTS, INDEX_IN_ENTRIES)),
     ]
 }
 
 #[test]
-fn every_style_of_snapshots_is_judged_in_full() {
-    for (place, (name, program)) in styles().into_iter().enumerate() {
-        let said = source(&program).layout().to_string();
+fn every_property_is_checked_and_holds_for_each_snapshot_style() {
+    for (style, (name, program)) in styles().into_iter().enumerate() {
+        let layout = source(&program).layout().to_string();
         assert!(
-            said.ends_with(&format!("`{name}` as the end of the snapshot.")),
-            "{place}: {said}"
+            layout.ends_with(&format!("`{name}` as the end of the snapshot.")),
+            "{style}: {layout}"
         );
-        let run = play_with(&program, STORY).unwrap();
-        assert_eq!((run.violation(), run.wrong_step()), (None, None), "{place}");
+        let run = run_program(&program, SCRIPT).unwrap();
+        assert_eq!((run.violation(), run.wrong_step()), (None, None), "{style}");
         for (property, judgment) in run.judgments() {
-            assert!(matches!(judgment, Judgment::Holds { .. }), "{place}: {property}: {judgment}");
+            assert!(matches!(judgment, Judgment::Holds { .. }), "{style}: {property}: {judgment}");
         }
         let logs: Vec<_> = run.cluster().servers().map(|it| it.shown().unwrap()).collect();
-        assert!(logs.iter().all(|it| it.compacted() >= 10 && it.log == logs[0].log), "{place}");
+        assert!(logs.iter().all(|it| it.compacted() >= 10 && it.log == logs[0].log), "{style}");
     }
 }
 
 #[test]
-fn the_tactics_accuse_no_correct_program() {
-    let often = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
-    for program in [SNAPSHOTS, &edited(SNAPSHOTS, &often), READ_INDEX] {
-        let search = searched(program, 0, 10_000);
+fn the_search_reports_nothing_for_correct_snapshots_and_read_index() {
+    let frequent_snapshots = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
+
+    for program in [SNAPSHOTS, &edited(SNAPSHOTS, &frequent_snapshots), READ_INDEX] {
+        let search = steered_search(program, 0, 10_000);
         assert_eq!((search.finding(), search.warning()), (None, None));
     }
 }
 
-/// The property that the search breaks, its wrong step, and the causes of that.
-fn found(program: &str, edits: Edits) -> (Property, WrongStep, Explanation) {
-    let search = searched(&edited(program, edits), 0, 25_000);
+/// Plants a bug, and returns the violated property, the wrong step, and its explanation.
+fn search_for_bug(program: &str, edits: Edits) -> (Property, WrongStep, Explanation) {
+    let search = steered_search(&edited(program, edits), 0, 25_000);
     let run = search.finding().expect("a finding");
     let Some(Finding::Broken(_, violation)) = run.report.finding else { panic!("{run:?}") };
     let step = run.report.wrong_step.clone().expect("a wrong step");
@@ -122,87 +125,95 @@ fn found(program: &str, edits: Edits) -> (Property, WrongStep, Explanation) {
     (violation.property, step, why)
 }
 
-fn lines(explanation: &Explanation) -> Vec<u32> {
-    explanation.causes.iter().map(|cause| cause.line).collect()
-}
-
+/// The edit lets a leader commit an entry from an earlier term by counting replicas.
 #[test]
-fn figure_8_is_found_as_without_snapshots() {
+fn the_figure_8_bug_is_found_in_a_program_with_snapshots() {
     let (property, step, _) =
-        found(SNAPSHOTS, &[("if (at(this, n).term !== this.currentTerm) break;", "")]);
+        search_for_bug(SNAPSHOTS, &[("if (at(this, n).term !== this.currentTerm) break;", "")]);
+
     assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 182), "{step}");
 }
 
 #[test]
 fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
     let keep = "index <= last(this) && at(this, index).term === msg.lastIncludedTerm";
-    let (property, step, why) =
-        found(SNAPSHOTS, &[("index > this.commitIndex", "index > this.base"), (keep, "false")]);
+    let (property, step, why) = search_for_bug(
+        SNAPSHOTS,
+        &[("index > this.commitIndex", "index > this.base"), (keep, "false")],
+    );
+
     assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 158), "{step}");
-    assert!(step.what.ends_with("and matches its log"), "{step}");
-    assert!(why.causes[0].line == 156 && !lines(&why).contains(&89), "{why:?}");
+    expect![""].assert_eq(&step.what);
+    assert!(why.causes[0].line == 156 && !cause_lines(&why).contains(&89), "{why:?}");
 }
 
 #[test]
 fn entries_that_survive_a_conflicting_snapshot_are_found() {
     let (_, step, why) =
-        found(SNAPSHOTS, &[(" && at(this, index).term === msg.lastIncludedTerm", "")]);
-    assert!(step.what.contains("but keeps entry"), "{step}");
-    assert!(lines(&why).contains(&157), "{why:?}");
+        search_for_bug(SNAPSHOTS, &[(" && at(this, index).term === msg.lastIncludedTerm", "")]);
+
+    expect![""].assert_eq(&step.what);
+    assert!(cause_lines(&why).contains(&157), "{why:?}");
 }
 
 #[test]
-fn a_snapshot_that_is_confirmed_and_not_saved_is_found() {
-    let (_, step, _) =
-        found(SNAPSHOTS, &[("this.restore();\n      this.persist(node);", "this.restore();\n")]);
-    assert!(step.what.contains("without saving it first"), "{step}");
+fn acknowledging_a_snapshot_without_saving_it_is_found() {
+    let (_, step, _) = search_for_bug(
+        SNAPSHOTS,
+        &[("this.restore();\n      this.persist(node);", "this.restore();\n")],
+    );
+
+    expect![""].assert_eq(&step.what);
 }
 
+/// The edit includes the write of 3 in the snapshot while it's still uncommitted.
 #[test]
 fn a_snapshot_of_uncommitted_entries_is_a_wrong_step() {
-    let all = [(
+    let edits = [(
         "this.log = [{ term: at(this, this.lastApplied)",
         "if (at(this, last(this)).op.value === '3') this.lastApplied++; this.log = [{ term: \
          at(this, this.lastApplied)",
     )];
     let script = "timeout n1\nwait leader\nrepeat 9 { set a 1 via n1 }\nnetwork latency 10ms
         as c1 set a 2 via n1 &\nwait 5ms\nas c2 set a 3 via n1 &\nwait 40ms";
-    let step = play_with(&edited(SNAPSHOTS, &all), script).unwrap().wrong_step().unwrap();
-    assert_eq!(step.what, "takes a snapshot up to entry 11, which is not committed");
+    let step = run_program(&edited(SNAPSHOTS, &edits), script).unwrap().wrong_step().unwrap();
+
+    expect!["takes a snapshot up to entry 11, which is not committed"].assert_eq(&step.what);
 }
 
 #[test]
 fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
-    let (_, _, why) = found(SNAPSHOTS, &[("{ ...this.snapshot.seen };", "{};")]);
-    assert!(
-        why.background.as_ref().is_some_and(|it| it.contains("a snapshot up to entry")),
-        "{why:?}"
-    );
-    assert!(lines(&why).contains(&34), "{why:?}");
+    let (_, _, why) = search_for_bug(SNAPSHOTS, &[("{ ...this.snapshot.seen };", "{};")]);
+
+    expect![""].assert_eq(background(&why));
+    assert!(cause_lines(&why).contains(&34), "{why:?}");
 }
 
 #[test]
-fn a_wrong_term_of_a_snapshot_stalls_and_shrinks() {
+fn a_snapshot_with_the_wrong_term_causes_a_stall_that_shrinks() {
     let edit = [("at(this, this.lastApplied).term }", "this.currentTerm }")];
-    let search = searched(&edited(SNAPSHOTS, &edit), 0, 25_000);
+    let search = steered_search(&edited(SNAPSHOTS, &edit), 0, 25_000);
     let run = search.finding().expect("a finding");
     let small =
         shrink(&run.recording, Property::Liveness, Effort(40_000), |_| ()).expect("a stall");
+
     assert!(small.after.actions < small.before.actions, "{:?}", small.after);
+
     let step = small.wrong_step.expect("a wrong step");
-    assert!(step.what.starts_with("records term 2 for its snapshot"), "{step}");
+
+    expect![""].assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 209);
 }
 
 #[test]
-fn a_late_acknowledgment_gives_a_stale_read() {
+fn a_stale_read_is_traced_to_counting_an_earlier_heartbeat_round() {
     for (edit, line) in [
         (("q.round > r.round", "q.round >= r.round"), 181),
         (("key, round: this.round", "key, round: 0"), 191),
     ] {
-        let (property, _, why) = found(READ_INDEX, &[edit]);
+        let (property, _, why) = search_for_bug(READ_INDEX, &[edit]);
         assert_eq!(property, Property::Linearizability);
-        assert!(lines(&why).contains(&line), "{why:?}");
+        assert!(cause_lines(&why).contains(&line), "{why:?}");
         assert!(why.causes.iter().all(|cause| !cause.text.contains("m.type")), "{why:?}");
     }
 }

@@ -1,7 +1,7 @@
 //! Correct Rafts in many styles, each made from a program in `data/` by replacing parts of its
 //! text. Lines keep their numbers.
 
-/// The paper's names, in another author's hand.
+/// An independent implementation that uses the paper's names.
 pub(super) const PAPER_NAMES: &str = include_str!("data/paper-names.js");
 
 /// Its own names for everything, a nested state, and lengths instead of indexes.
@@ -10,7 +10,7 @@ pub(super) const OWN_NAMES: &str = include_str!("data/own-names.js");
 /// A class with ticks and nested messages. One type of message has the number of a term.
 pub(super) const TICKS_AND_NUMBERS: &str = include_str!("data/ticks-and-numbers.js");
 
-/// Replaces each text wherever it occurs, which must be somewhere.
+/// Replaces every occurrence of each `from` with its `to`. Panics if a `from` is missing.
 pub(super) fn edited(program: &str, edits: &[(&str, &str)]) -> String {
     edits.iter().fold(program.to_owned(), |program, (from, to)| {
         assert!(program.contains(from), "{from}");
@@ -104,10 +104,10 @@ pub(super) fn as_class(program: &str) -> String {
 
 /// Every style, with its name.
 pub(super) fn all() -> Vec<(&'static str, String)> {
-    [of_paper_names(), of_own_names()].concat()
+    [paper_name_styles(), own_name_styles()].concat()
 }
 
-fn of_paper_names() -> Vec<(&'static str, String)> {
+fn paper_name_styles() -> Vec<(&'static str, String)> {
     let paper = |edits: &[(&str, &str)]| edited(PAPER_NAMES, edits);
     let other_name = [("saved.votedFor", "saved.vote"), ("votedFor: this", "vote: this")];
     let as_text = [
@@ -137,7 +137,7 @@ fn of_paper_names() -> Vec<(&'static str, String)> {
     ]
 }
 
-fn of_own_names() -> Vec<(&'static str, String)> {
+fn own_name_styles() -> Vec<(&'static str, String)> {
     let own = |edits: &[(&str, &str)]| edited(OWN_NAMES, edits);
     let vote_with_term = [
         ("persistent: { term: 0,", "persistent: { voteTerm: 0, term: 0,"),
@@ -194,6 +194,6 @@ fn of_own_names() -> Vec<(&'static str, String)> {
 }
 
 /// One of the Rafts of the benchmark of mutations.
-pub(super) fn raft(name: &str) -> &'static str {
+pub(super) fn raft_named(name: &str) -> &'static str {
     crate::mutation::subjects::RAFTS.iter().find(|(own, _)| *own == name).unwrap().1
 }
