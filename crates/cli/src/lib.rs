@@ -76,18 +76,29 @@ mod tests {
     use crate::command_line::arguments::Kvorum;
 
     #[test]
-    fn the_arguments_are_sound_and_each_command_is_explained() {
-        let documents = include_str!("../../../docs/install.md");
+    fn the_argument_definitions_pass_claps_consistency_checks() {
         Headless::command().debug_assert();
         hub::Arguments::command().debug_assert();
-        let kvorum = Kvorum::command();
-        kvorum.clone().debug_assert();
-        for command in kvorum.get_subcommands() {
+        Kvorum::command().debug_assert();
+    }
+
+    #[test]
+    fn the_help_for_each_command_has_an_example() {
+        for command in Kvorum::command().get_subcommands() {
+            let name = command.get_name();
             let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-            let example = format!("\n  kvorum {}", command.get_name());
-            assert!(help.contains(&example), "{} has no example", command.get_name());
-            let word = format!("{}`", command.get_name());
-            assert!(documents.contains(&word), "docs/install.md misses {}", command.get_name());
+
+            assert!(help.contains(&format!("\n  kvorum {name}")), "{name} has no example");
+        }
+    }
+
+    #[test]
+    fn the_installation_guide_mentions_each_command() {
+        let guide = include_str!("../../../docs/install.md");
+
+        for command in Kvorum::command().get_subcommands() {
+            let name = command.get_name();
+            assert!(guide.contains(&format!("{name}`")), "add `{name}` to docs/install.md");
         }
     }
 }

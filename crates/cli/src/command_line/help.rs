@@ -39,13 +39,15 @@ mod tests {
     use crate::command_line::arguments::Kvorum;
 
     #[test]
-    fn the_short_and_long_help_of_test_both_describe_its_own_use_of_shared_flags() {
+    fn the_test_command_overrides_shared_flag_descriptions_in_short_and_long_help() {
         let mut commands = Kvorum::command();
         let test = commands.find_subcommand_mut("test").expect("a command");
+
         for help in [test.render_help(), test.render_long_help()] {
+            // Undo the line wrapping.
             let help = Vec::from_iter(help.to_string().split_whitespace()).join(" ");
-            for words in ["maximum cluster size", "is 10. Implies", "is 5000. Implies"] {
-                assert!(help.contains(words), "no `{words}` in: {help}");
+            for phrase in ["maximum cluster size", "is 10. Implies", "is 5000. Implies"] {
+                assert!(help.contains(phrase), "no `{phrase}` in: {help}");
             }
         }
     }
@@ -53,6 +55,7 @@ mod tests {
     #[test]
     fn the_help_lists_each_command_once_with_its_purpose() {
         let help = Kvorum::command().render_help().to_string();
+
         for command in Kvorum::command().get_subcommands() {
             let about = command.get_about().expect("a purpose");
             let line = format!("\n  {:<13}{about}\n", command.get_name());

@@ -186,29 +186,31 @@ fn link_length() -> Result<usize> {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+
     use super::*;
 
+    const MEASUREMENTS: Measurements = Measurements {
+        events_per_second: 2_500_000.0,
+        cluster_seconds_per_second: 4_000.0,
+        longest_search_events: 90_000,
+        link_length: 700,
+    };
+
     #[test]
-    fn the_text_names_each_unit_and_the_json_keeps_its_keys() {
-        let measurements = Measurements {
-            events_per_second: 2_500_000.0,
-            cluster_seconds_per_second: 4_000.0,
-            longest_search_events: 90_000,
-            link_length: 700,
-        };
+    fn the_text_gives_each_measurement_with_its_unit() {
+        expect![""].assert_eq(&MEASUREMENTS.to_text());
+    }
 
-        let text = measurements.to_text();
-        for amount in ["2,500,000 events per", "4,000 seconds", "90,000 events.", "700 characters"]
-        {
-            assert!(text.contains(amount), "{text}");
-        }
-
+    #[test]
+    fn the_json_keeps_its_released_keys() {
         let released_json = json!({
             "events_per_second_native": 2_500_000.0,
             "swarm_cluster_seconds_per_second": 4_000.0,
             "search_events_longest": 90_000,
             "link_chars_10min": 700,
         });
-        assert_eq!(measurements.to_json(), released_json);
+
+        assert_eq!(MEASUREMENTS.to_json(), released_json);
     }
 }

@@ -39,9 +39,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_to_the_program_has_the_earlier_arguments() {
+    fn hub_and_headless_are_recognized_and_any_other_name_means_kvorum() {
         assert_eq!(BinaryName::of(Path::new("/opt/kvorum/hub")), BinaryName::Hub);
         assert_eq!(BinaryName::of(Path::new("./headless")), BinaryName::Headless);
+
         for other in ["kvorum", "/usr/bin/kvorum-0.3", ""] {
             assert_eq!(BinaryName::of(Path::new(other)), BinaryName::Kvorum, "{other}");
         }

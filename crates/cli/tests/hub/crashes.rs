@@ -22,14 +22,14 @@ use crate::process::{setting, start};
 const CLIENTS: u64 = 4;
 
 /// The clients use a few keys at a time and then move on, since each unanswered write makes its key
-/// harder to judge.
+/// harder to check.
 const KEYS_AT_A_TIME: u64 = 3;
 
-/// One more client writes values of this length, so that history is dropped every few lives.
+/// One more client writes values of this length, so that history is dropped every few restarts.
 const BALLAST_BYTES: usize = 60_000;
 
-/// The faults leave a majority.
-const CLICKS: [&str; 8] = [
+/// The commands that tabs run. Their faults always leave a majority available.
+const TAB_COMMANDS: [&str; 8] = [
     "kill n1",
     "kill n2",
     "restart n1",
@@ -40,28 +40,29 @@ const CLICKS: [&str; 8] = [
     "get k1",
 ];
 
+/// Someone who opens the app from time to time.
 struct Visitor {
     rng: Rng,
     visits: u64,
 }
 
 impl Visitor {
-    /// Opens a tab, watches and clicks a few times, and closes it without a word. Returns `None` if
-    /// it is disconnected earlier.
+    /// Opens a tab, runs a few random commands, and closes it abruptly. Returns `None` if the
+    /// server disconnects first.
     async fn visit(&mut self, hub: SocketAddr) -> Option<()> {
         let mut tab = FollowerTab::connect(hub).await?;
         self.visits += 1;
         for _ in 0..self.rng.range(0..=6) {
-            tab.run_command(self.rng.pick(&CLICKS)?).await?;
+            tab.run_command(self.rng.pick(&TAB_COMMANDS)?).await?;
             tab.apply_next_message().await?;
         }
         Some(())
     }
 }
 
-/// One life of the hub: it is killed right after an answer, while the other clients wait for
-/// theirs.
-async fn life(
+/// Starts the server, puts it under load, and kills it right after a random response, while the
+/// other clients are still waiting for theirs.
+async fn run_server_until_killed(
     folder: &Path,
     first_key: u64,
     clients: &CheckedClients,
@@ -70,37 +71,41 @@ async fn life(
 ) {
     let (process, hub) = start(folder);
     let process = RefCell::new(Some(process));
-    let answers_left = Cell::new(rng.range(1..=24));
+    let responses_left = Cell::new(rng.range(1..=24));
     let is_alive = || process.borrow().is_some();
+
     let seed = rng.range(0..=u64::from(u32::MAX));
     let client = async |number| {
         let (mut rng, mut http) = (Rng::new(seed, number), Client::new(hub));
         while is_alive() {
             let key = first_key + rng.range(0..=KEYS_AT_A_TIME - 1);
             if clients.send_and_check(&mut http, key, rng.range(0..=1) == 0).await {
-                answers_left.update(|left| left.saturating_sub(1));
+                responses_left.update(|left| left.saturating_sub(1));
             }
-            if answers_left.get() == 0 {
+            if responses_left.get() == 0 {
                 drop(process.take());
             }
         }
     };
+
     let ballast = async {
         let mut http = Client::new(hub);
         let request = format!("GET /set?key=ballast&value={}", "x".repeat(BALLAST_BYTES));
         while is_alive() && http.fetch_async(&request, b"").await.is_ok() {}
     };
+
     let visits = rng.range(0..=3);
     let tab = async |tab: &mut Visitor| {
         for _ in (0..visits).take_while(|_| is_alive()) {
             tab.visit(hub).await;
         }
     };
+
     tokio::join!(ballast, join_all((0..CLIENTS).map(client)), join_all(tabs.iter_mut().map(tab)));
 }
 
 #[tokio::test]
-async fn the_history_is_linearizable_although_the_hub_is_killed() {
+async fn the_history_stays_linearizable_when_the_server_is_killed() {
     let kills = setting("KVORUM_KILLS", 8);
     let seed = setting("KVORUM_SEED", 1);
     let folder = tempfile::tempdir().unwrap();
@@ -108,9 +113,13 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     let tab = |number| Visitor { rng: Rng::new(seed, number), visits: 0 };
     let mut tabs = [tab(1), tab(2)];
     let mut rng = Rng::new(seed, 0);
+
+    // `clients` checks each response for linearizability as it arrives.
     for kill in 0..kills {
-        life(folder.path(), kill, &clients, &mut tabs, &mut rng).await;
+        run_server_until_killed(folder.path(), kill, &clients, &mut tabs, &mut rng).await;
     }
+
+    // Read every key after the last restart, which reveals any lost write.
     let (_process, hub) = start(folder.path());
     for key in 0..kills + KEYS_AT_A_TIME {
         assert!(
@@ -118,15 +127,19 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
             "k{key} can't be read"
         );
     }
-    let judge = clients.checker.borrow();
-    assert_eq!(judge.undecided(), 0, "the judge gave up");
+
+    // Make sure that the run was a meaningful test.
+    let checker = clients.checker.borrow();
+    assert_eq!(checker.undecided(), 0, "the checker gave up");
     assert!(clients.acknowledged_writes.get() > 0);
-    let dropped = DataFolder::read(folder.path()).unwrap().unwrap().earlier_runs();
-    assert!(dropped > 0, "no history was dropped");
+    let dropped_runs = DataFolder::read(folder.path()).unwrap().unwrap().earlier_runs();
+    assert!(dropped_runs > 0, "no history was dropped");
+
+    // The benchmark reads this line.
     let figures = json!({
         "data_kills": kills,
-        "data_dropped_runs": dropped,
-        "data_judged_answers": judge.answers(),
+        "data_dropped_runs": dropped_runs,
+        "data_judged_answers": checker.answers(),
         "data_acknowledged_writes": clients.acknowledged_writes.get(),
         "data_page_visits": tabs.iter().map(|tab| tab.visits).sum::<u64>(),
     });

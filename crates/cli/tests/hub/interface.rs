@@ -6,9 +6,9 @@ use std::process::Command;
 use serde_json::Value;
 use test_server::http_get;
 
-use crate::process::hub_process;
+use crate::process::spawn_server;
 
-/// All flags.
+/// Command lines that together use every flag.
 const FLAGS: [&str; 3] = [
     "--listen 127.0.0.1:0 --class dist --with-parent",
     "--listen 127.0.0.1:0 --class",
@@ -17,27 +17,35 @@ const FLAGS: [&str; 3] = [
 ];
 
 /// Whether the arguments parse. The added `--help` keeps the command from running.
-fn is_understood(program: &str, words: &str) -> bool {
-    let words = words.split_whitespace().chain(["--help"]);
-    Command::new(program).args(words).output().expect("the program can be started").status.success()
+fn accepts_arguments(program: &str, arguments: &str) -> bool {
+    let arguments = arguments.split_whitespace().chain(["--help"]);
+    Command::new(program).args(arguments).output().expect("the program can be started").status.success()
 }
 
 #[test]
-fn every_flag_is_understood() {
-    let (hub, headless) = (env!("CARGO_BIN_EXE_hub"), env!("CARGO_BIN_EXE_headless"));
+fn hub_accepts_every_released_flag() {
+    let hub = env!("CARGO_BIN_EXE_hub");
+
     for flags in FLAGS {
-        assert!(is_understood(hub, flags), "hub {flags}");
+        assert!(accepts_arguments(hub, flags), "hub {flags}");
     }
+    assert!(!accepts_arguments(hub, "--no-such-flag"), "`--help` hides invalid flags");
+}
+
+#[test]
+fn headless_accepts_every_released_command() {
+    let headless = env!("CARGO_BIN_EXE_headless");
+
     for command in include_str!("../../../../tests/recorded/commands.txt").lines() {
-        assert!(is_understood(headless, command), "headless {command}");
+        assert!(accepts_arguments(headless, command), "headless {command}");
     }
-    assert!(!is_understood(hub, "--no-such-flag"), "the test can fail");
 }
 
 #[tokio::test]
-async fn every_route_answers_the_same() {
-    let mut server = hub_process(&[]);
+async fn every_released_route_keeps_its_response_format() {
+    let mut server = spawn_server(&[]);
     let hub = server.wait_for_address_after("http://");
+
     for (path, status, body) in [
         ("/set?key=color&value=blue", 200, "{\"status\":\"success\"}\n"),
         ("/set?key=size&value=large&via=n2", 200, "{\"status\":\"success\"}\n"),
@@ -50,7 +58,10 @@ async fn every_route_answers_the_same() {
     ] {
         assert_eq!(http_get(hub, path).await, (status, body.into()), "{path}");
     }
+
+    // These responses depend on timing, so only their shape is checked.
     assert_eq!(http_get(hub, "/get?key=color&from=n3&reads=stale").await.0, 200);
+
     let (_, cluster) = http_get(hub, "/cluster").await;
     let cluster: Value = serde_json::from_str(&cluster).unwrap();
     assert!(cluster["leader"].is_string() && cluster["broken"].is_array(), "{cluster}");

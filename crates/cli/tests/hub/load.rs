@@ -1,6 +1,7 @@
-//! The hub's binary under load: sixty participants for a while, and two hundred hostile
-//! connections. The benchmark sets `KVORUM_CLASS_SECONDS=300` and reads the printed figures; the
-//! tests have no thresholds for them.
+//! The server binary under load, with 60 participants or with 200 hostile connections.
+//!
+//! The benchmark sets `KVORUM_CLASS_SECONDS=300` and reads the printed measurements, which the
+//! tests don't check.
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
@@ -29,27 +30,27 @@ use tokio::time::{interval, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::process::{host_link, hub_process};
+use crate::process::{parse_host_link, spawn_server};
 
-/// Half of them only follow; each of the others writes a key again and again.
+/// Half of the participants only watch, and the others each write one key repeatedly.
 const PARTICIPANTS: usize = 60;
-const WRITE_EVERY: Duration = Duration::from_secs(3);
+const WRITE_INTERVAL: Duration = Duration::from_secs(3);
 
-const HOSTILE: usize = 200;
+const HOSTILE_CONNECTIONS: usize = 200;
 
-/// The hub as `cargo xtask class` starts it.
-struct HubProcess {
+/// A server started the way `cargo xtask class` starts it.
+struct ClassServer {
     server: Server,
     address: SocketAddr,
     token: String,
 }
 
-impl HubProcess {
+impl ClassServer {
     fn start() -> Self {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
-        let mut server = hub_process(&["--class", &page]);
-        let (address, token) = server.wait_for_line(host_link);
+        let mut server = spawn_server(&["--class", &page]);
+        let (address, token) = server.wait_for_line(parse_host_link);
         Self { server, address, token }
     }
 
@@ -63,7 +64,7 @@ impl HubProcess {
     }
 
     /// The resident memory, in megabytes.
-    fn memory(&self) -> u64 {
+    fn memory_megabytes(&self) -> u64 {
         let status =
             fs::read_to_string(format!("/proc/{}/status", self.server.child.id())).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
@@ -74,9 +75,9 @@ impl HubProcess {
 /// The real time at which the host sent each position, by microseconds of cluster time.
 type SendTimes = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
-/// Plays like a host's page, in real time, until it is dropped.
-async fn host(program: SocketAddr, token: String, send_times: SendTimes) -> Infallible {
-    let HostTab { mut socket, mut playground, .. } = HostTab::host_class(program, &token).await;
+/// Acts as the host's tab, running the cluster in real time until this future is dropped.
+async fn run_host(address: SocketAddr, token: String, send_times: SendTimes) -> Infallible {
+    let HostTab { mut socket, mut playground, .. } = HostTab::host_class(address, &token).await;
     let (mut tracker, mut ticks) =
         (UpdateTracker::new(Extent::Run), interval(Duration::from_millis(10)));
     let (mut last, mut sent_at) = (Instant::now(), Instant::now());
@@ -88,8 +89,8 @@ async fn host(program: SocketAddr, token: String, send_times: SendTimes) -> Infa
                 if let FromHub::Ask { ticket, request } =
                     read(&bytes, LIMITS.host_message_bytes).unwrap()
                 {
-                    let at_once = request.ask(Ticket(ticket), &mut playground);
-                    messages.extend(at_once.map(|answer| FromPage::answer(ticket, answer)));
+                    let immediate_answer = request.ask(Ticket(ticket), &mut playground);
+                    messages.extend(immediate_answer.map(|answer| FromPage::answer(ticket, answer)));
                 }
             }
             _ = ticks.tick() => {
@@ -117,29 +118,29 @@ async fn host(program: SocketAddr, token: String, send_times: SendTimes) -> Infa
 /// The measurements of one participant.
 #[derive(Default)]
 struct ParticipantStats {
-    /// The delays until it showed the host's updates.
+    /// How long each of the host's updates took to be shown.
     lags: Vec<Duration>,
-    asked: usize,
-    answered: usize,
+    writes_sent: usize,
+    writes_acknowledged: usize,
     was_dropped: bool,
 }
 
-/// Follows as a participant's page does. After `until` it still waits for the answer to its last
+/// Acts as a participant's tab until the time `until`, and then waits for the response to its last
 /// write.
-async fn attend(
-    program: SocketAddr,
+async fn run_participant(
+    address: SocketAddr,
     number: usize,
     send_times: SendTimes,
     until: Instant,
 ) -> ParticipantStats {
-    let mut it = Participant::join(program, &format!("p{number}")).await;
+    let mut participant = Participant::join(address, &format!("p{number}")).await;
     let (mut stats, mut mirror) = (ParticipantStats::default(), Playground::new(1, 1));
     let (mut frames, mut last) = (interval(Duration::from_millis(17)), Instant::now());
     let (mut awaited, mut answered_at) = (None, Instant::now());
     let mut is_waiting = false;
     while Instant::now() < if is_waiting { until + RESPONSE_TIMEOUT } else { until } {
         tokio::select! {
-            received = it.socket.next() => {
+            received = participant.socket.next() => {
                 let Some(Ok(message)) = received else {
                     stats.was_dropped = true;
                     return stats;
@@ -153,7 +154,9 @@ async fn attend(
                         awaited = Some(news.position.at);
                     }
                     ToParticipant::Answer { status, .. } => {
-                        stats.answered += usize::from(status == 200);
+                        if status == 200 {
+                            stats.writes_acknowledged += 1;
+                        }
                         (is_waiting, answered_at) = (false, Instant::now());
                     }
                     _ => {}
@@ -169,12 +172,12 @@ async fn attend(
                 }
                 if number.is_multiple_of(2)
                     && !is_waiting
-                    && answered_at.elapsed() > WRITE_EVERY
+                    && answered_at.elapsed() > WRITE_INTERVAL
                     && Instant::now() < until
                 {
                     is_waiting = true;
-                    stats.asked += 1;
-                    it.send_version_2_set(&format!("key{number}"), &stats.asked.to_string()).await;
+                    stats.writes_sent += 1;
+                    participant.send_version_2_set(&format!("key{number}"), &stats.writes_sent.to_string()).await;
                 }
             }
         }
@@ -184,59 +187,68 @@ async fn attend(
 }
 
 #[tokio::test]
-async fn sixty_participants_follow_and_write() {
+async fn sixty_participants_stay_connected_and_every_write_is_acknowledged() {
     let seconds = env::var("KVORUM_CLASS_SECONDS")
         .map_or(sweep::size(8, 30), |seconds| seconds.parse().unwrap());
-    let (program, send_times) = (HubProcess::start(), SendTimes::default());
+    let (server, send_times) = (ClassServer::start(), SendTimes::default());
     let until = Instant::now() + Duration::from_secs(seconds);
-    let (began, cpu_time) = (Instant::now(), program.cpu_time());
+    let (began, cpu_time) = (Instant::now(), server.cpu_time());
+
+    // The host keeps running until the last participant is done.
     let participants = (0..PARTICIPANTS)
-        .map(|number| attend(program.address, number, Rc::clone(&send_times), until));
-    let host = host(program.address, program.token.clone(), Rc::clone(&send_times));
+        .map(|number| run_participant(server.address, number, Rc::clone(&send_times), until));
+    let host = run_host(server.address, server.token.clone(), Rc::clone(&send_times));
     let stats = tokio::select! {
         stats = join_all(participants) => stats,
         never = host => match never {},
     };
-    let part = (program.cpu_time() - cpu_time).as_secs_f64() / began.elapsed().as_secs_f64();
+    let cpu_share = (server.cpu_time() - cpu_time).as_secs_f64() / began.elapsed().as_secs_f64();
 
+    // Print the measurements for the benchmark.
     let mut lags: Vec<_> = stats.iter().flat_map(|it| &it.lags).copied().collect();
     lags.sort_unstable();
     let dropped = stats.iter().filter(|it| it.was_dropped).count();
-    let asked: usize = stats.iter().map(|participant| participant.asked).sum();
-    let answered: usize = stats.iter().map(|participant| participant.answered).sum();
+    let writes_sent: usize = stats.iter().map(|participant| participant.writes_sent).sum();
+    let writes_acknowledged: usize = stats.iter().map(|participant| participant.writes_acknowledged).sum();
     let figures = json!({
         "class_lag_ms_p95": lags[lags.len() * 95 / 100].as_millis(),
-        "class_hub_cpu_percent": (1_000.0 * part).round() / 10.0,
+        "class_hub_cpu_percent": (1_000.0 * cpu_share).round() / 10.0,
         "class_dropped": dropped,
     });
     println!("{figures}");
-    assert_eq!((dropped, answered), (0, asked), "nobody is dropped, and every write is answered");
-    assert!(asked > 0 && stats.iter().all(|it| !it.lags.is_empty()));
+
+    assert_eq!((dropped, writes_acknowledged), (0, writes_sent), "nobody is dropped, and every write is acknowledged");
+    assert!(writes_sent > 0);
+    assert!(stats.iter().all(|it| !it.lags.is_empty()), "everyone sees the host's updates");
 }
 
-/// One hostile connection, which runs until the hub closes it.
-async fn disturb(program: SocketAddr, number: usize) {
+/// Opens one hostile connection, and misbehaves in a way that depends on `number`.
+async fn run_hostile_connection(address: SocketAddr, number: usize) {
     if number % 5 == 4 {
         // Send half a request, then stall.
-        let mut half = TcpStream::connect(program).await.unwrap();
+        let mut half = TcpStream::connect(address).await.unwrap();
         half.write_all(b"GET /hub/class HTTP/1.1\r\nHost: ").await.unwrap();
         tokio::time::sleep(Duration::from_secs(3)).await;
         return;
     }
-    let Ok((mut socket, _)) = connect_async(format!("ws://{program}/hub/class")).await else {
+
+    let Ok((mut socket, _)) = connect_async(format!("ws://{address}/hub/class")).await else {
         return;
     };
+
     let join = |id: usize| {
         write(&FromParticipant::Join { id: id.to_string(), name: String::new(), client: None })
     };
-    let mut later = join(number);
-    later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
+    let mut join_from_newer_version = join(number);
+    join_from_newer_version[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
+
+    // Flood the server with joins, huge messages, garbage, or an unknown protocol version.
     for count in 0..1_000 {
         let bytes = match number % 5 {
             0 => join(number),
             1 => vec![0; 1 << 20],
             2 => (0..64).map(|at| (at * count + number) as u8).collect(),
-            _ => later.clone(),
+            _ => join_from_newer_version.clone(),
         };
         if socket.send(Message::Binary(bytes.into())).await.is_err() {
             return;
@@ -245,22 +257,28 @@ async fn disturb(program: SocketAddr, number: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_hundred_hostile_connections_end_no_class() {
-    let program = HubProcess::start();
-    let mut host = HostTab::host_class(program.address, &program.token).await;
-    let mut anna = Participant::join(program.address, "Anna").await;
+async fn a_class_keeps_running_during_a_flood_of_hostile_connections() {
+    let server = ClassServer::start();
+    let mut host = HostTab::host_class(server.address, &server.token).await;
+    let mut anna = Participant::join(server.address, "Anna").await;
+
     for round in 0..sweep::size(1, 3) {
         let mut hostile = JoinSet::new();
-        for number in 0..HOSTILE {
-            hostile.spawn(disturb(program.address, number + round * HOSTILE));
+        for number in 0..HOSTILE_CONNECTIONS {
+            hostile.spawn(run_hostile_connection(server.address, number + round * HOSTILE_CONNECTIONS));
         }
+
+        // The host's update still reaches Anna.
         host.playground.apply(Input::Console("set round 1".to_string())).unwrap();
         host.send_update().await;
         let digest = host.playground.digest();
         anna.receive_until(|anna| anna.mirror.digest() == digest).await;
-        timeout(RESPONSE_TIMEOUT, hostile.join_all()).await.expect("they are sent away");
+
+        timeout(RESPONSE_TIMEOUT, hostile.join_all()).await.expect("every hostile connection ends");
     }
-    let memory = program.memory();
-    println!("the hub holds {memory} MB");
+
+    // The flood hasn't used up the server's memory.
+    let memory = server.memory_megabytes();
+    println!("the server uses {memory} MB");
     assert!(memory < 200, "{memory} MB");
 }

@@ -1,8 +1,9 @@
-//! A full class under the limit of open files with which macOS starts a program.
+//! A class under a low limit on open files, such as macOS's default of 256.
 
 use std::net::SocketAddr;
 use std::process::Command;
 
+use expect_test::expect;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{HubMessage, LIMITS, PageMessage, ToParticipant, write};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -14,13 +15,15 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::process::{host_link, hub_process_by};
+use crate::process::{parse_host_link, spawn_server_with};
 
-/// A browser has this many besides its WebSocket.
+/// How many connections a browser opens in addition to its WebSocket.
 const HTTP_CONNECTIONS: usize = 6;
 
-fn class_under(ulimit: &str, data: &TempDir) -> (Server, (SocketAddr, String)) {
-    // This process has the other ends of all connections.
+/// Starts a class with these arguments for `ulimit`. Returns the server, its address, and the
+/// host's token.
+fn start_class_with_ulimit(ulimit: &str, data: &TempDir) -> (Server, (SocketAddr, String)) {
+    // This process holds the other end of every connection, so it needs a high limit itself.
     let limit = getrlimit(Resource::Nofile);
     let current = Some(limit.maximum.unwrap_or(u64::MAX).min(10_240));
     setrlimit(Resource::Nofile, Rlimit { current, ..limit }).unwrap();
@@ -33,12 +36,12 @@ fn class_under(ulimit: &str, data: &TempDir) -> (Server, (SocketAddr, String)) {
     ]);
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
     let mut server =
-        hub_process_by(shell, &["--class", page, "--data", data.path().to_str().unwrap()]);
-    let link = server.wait_for_line(host_link);
+        spawn_server_with(shell, &["--class", page, "--data", data.path().to_str().unwrap()]);
+    let link = server.wait_for_line(parse_host_link);
     (server, link)
 }
 
-/// Returns the connection, and whether the hub keeps it open.
+/// Requests the app. Returns the connection, and whether the server keeps it open.
 async fn load_page(hub: SocketAddr) -> (TcpStream, bool) {
     let mut stream = TcpStream::connect(hub).await.unwrap();
     stream.write_all(format!("HEAD / HTTP/1.1\r\nhost: {hub}\r\n\r\n").as_bytes()).await.unwrap();
@@ -50,11 +53,14 @@ async fn load_page(hub: SocketAddr) -> (TcpStream, bool) {
 }
 
 #[tokio::test]
-async fn two_hundred_join_with_seven_connections_each_and_writes_reach_the_disk() {
+async fn a_full_class_can_join_and_write_with_a_limit_of_256_open_files() {
+    // The server can raise a soft limit (`-S`), but not a hard one.
     for (ulimit, can_be_raised) in [("-S -n 256", true), ("-n 256", false)] {
         let data = TempDir::new().unwrap();
-        let (_process, (hub, token)) = class_under(ulimit, &data);
-        let (mut connections, mut phones) = (Vec::new(), JoinSet::new());
+        let (_process, (hub, token)) = start_class_with_ulimit(ulimit, &data);
+
+        // Each participant opens as many connections as a browser would.
+        let (mut connections, mut participants) = (Vec::new(), JoinSet::new());
         for number in 0..LIMITS.participants {
             for _ in 0..HTTP_CONNECTIONS {
                 connections.push(load_page(hub).await);
@@ -62,9 +68,13 @@ async fn two_hundred_join_with_seven_connections_each_and_writes_reach_the_disk(
             let mut participant = Participant::join(hub, &format!("p{number}")).await;
             assert!(matches!(participant.receive().await, Ok(ToParticipant::Welcome { .. })));
             let mut socket = participant.socket;
-            phones.spawn(async move { while let Some(Ok(_)) = socket.next().await {} });
+            participants.spawn(async move { while let Some(Ok(_)) = socket.next().await {} });
         }
+
+        // If the server can't raise the limit, it closes HTTP connections to save files.
         assert_eq!(connections.iter().all(|(_, is_kept)| *is_kept), can_be_raised);
+
+        // It can still write to its data folder, and the host sees every participant.
         assert_eq!(http_get(hub, "/set?key=city&value=Oslo").await.0, 200, "{ulimit}");
         let mut host = HostTab::host_store_class(hub, &token).await;
         host.wait_for_class_view(|class| class.counts().0 == LIMITS.participants).await;
@@ -72,24 +82,29 @@ async fn two_hundred_join_with_seven_connections_each_and_writes_reach_the_disk(
 }
 
 #[tokio::test]
-async fn the_host_is_warned_when_the_files_run_out() {
+async fn the_host_is_warned_when_the_server_reaches_its_open_file_limit() {
     let data = TempDir::new().unwrap();
-    let (_process, (hub, _)) = class_under("-n 64", &data);
+    let (_process, (hub, _)) = start_class_with_ulimit("-n 64", &data);
     let mut host = HostTab::connect(hub).await;
     host.socket.send(Message::Binary(write(&PageMessage::Hello).into())).await.unwrap();
-    let mut silent = Vec::new();
+
+    let mut idle_connections = Vec::new();
     for _ in 0..64 {
-        silent.push(TcpStream::connect(hub).await.unwrap());
+        idle_connections.push(TcpStream::connect(hub).await.unwrap());
     }
+
     let warning = async {
         loop {
             let bytes = host.socket.next().await.unwrap().unwrap().into_data();
-            if let Ok(HubMessage::Warning(sentence)) = HubMessage::read(&bytes) {
-                return sentence;
+            if let Ok(HubMessage::Warning(text)) = HubMessage::read(&bytes) {
+                return text;
             }
         }
     };
-    assert!(timeout(RESPONSE_TIMEOUT, warning).await.unwrap().contains("only 64 files"));
-    drop(silent);
+    let warning = timeout(RESPONSE_TIMEOUT, warning).await.unwrap();
+    expect![""].assert_eq(&warning);
+
+    // The server recovers once the connections close.
+    drop(idle_connections);
     load_page(hub).await;
 }

@@ -20,16 +20,19 @@ fn closed_pipe() -> Stdio {
 }
 
 #[test]
-fn a_server_keeps_serving_with_a_full_log_or_a_closed_pipe() {
+fn a_server_keeps_serving_when_its_output_cannot_be_written() {
     for output in [full_disk as fn() -> Stdio, closed_pipe] {
+        // Store a key, and then kill the server.
         let folder = tempfile::tempdir().unwrap();
         let journal = folder.path().join("run.journal");
         let (first, address) = start(folder.path());
         Client::new(address).fetch_ok("GET /set?key=city&value=Oslo", "");
         drop(first);
+
         // The next start prints a warning about this incomplete record.
         File::options().append(true).open(&journal).unwrap().write_all(b"#= 1").unwrap();
 
+        // Restart it with a broken stdout and stderr. It can't print its port, so we pick one.
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
         command.args(["--with-parent", "--listen", &address.to_string(), "--data"]);
@@ -39,10 +42,12 @@ fn a_server_keeps_serving_with_a_full_log_or_a_closed_pipe() {
             assert_eq!(server.child.try_wait().unwrap(), None, "the server has exited");
             thread::sleep(Duration::from_millis(20));
         }
+
         let mut client = Client::new(address);
         client.assert_response("GET /get?key=city", 200, "Oslo");
 
-        // File permissions wouldn't stop root, but nobody can write to a folder.
+        // Make a write fail, which gives the server another message to print. File permissions
+        // wouldn't stop root, but nobody can write to a folder.
         fs::create_dir(folder.path().join("run.new")).unwrap();
         fs::remove_file(&journal).unwrap();
         client.assert_response("GET /set?key=city&value=Rome", 503, "can't be written");

@@ -126,6 +126,8 @@ fn require_cpu_features(features: &[(&str, bool)]) -> Result<()> {
 
 #[cfg(all(test, target_arch = "x86_64"))]
 mod tests {
+    use expect_test::expect;
+
     use super::*;
 
     #[test]
@@ -134,6 +136,6 @@ mod tests {
 
         let old_processor = [("ADX", false), ("AES", true), ("AVX2", false)];
         let error = require_cpu_features(&old_processor).unwrap_err().to_string();
-        assert!(error.contains("doesn't support ADX, AVX2."), "{error}");
+        expect![""].assert_eq(&error);
     }
 }

@@ -126,15 +126,16 @@ mod tests {
 
     use axum::Router;
     use axum::routing::{get, post};
+    use expect_test::expect;
     use serde_json::json;
     use tokio::net::TcpListener;
 
     use super::*;
     use crate::etcd::Credentials;
 
-    /// The fake member gives the answers of etcd 3.5.30 to a user without the role root.
+    /// The fake member responds as etcd 3.5.30 does to a user without the root role.
     #[tokio::test]
-    async fn a_missing_role_is_named_and_causes_only_one_login() {
+    async fn a_missing_root_role_is_explained_without_logging_in_again() {
         let logins = Arc::new(AtomicU32::new(0));
         let counter = Arc::clone(&logins);
         let login = async move || {
@@ -149,14 +150,20 @@ mod tests {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, router).await });
+
+        // Ask for the status three times, which is denied each time.
         let reader = Credentials { user: Some("reader:word".into()), ..Credentials::default() };
         let (api, timeout) = (Api::new(&reader).unwrap(), Duration::from_secs(60));
+        let mut causes = Vec::new();
         for _ in 0..3 {
             let error =
                 api.call(&url, "maintenance/status", &json!({}), timeout).await.unwrap_err();
             let cause = explain_status_error(&api, &url, &error, timeout).await;
-            assert!(cause.starts_with("etcd 3.5.30 ") && cause.contains("root role"), "{cause}");
+            causes.push(cause);
         }
+
+        causes.dedup();
+        expect![""].assert_eq(&causes.join("\n"));
         assert_eq!(logins.load(Ordering::Relaxed), 1);
     }
 }

@@ -222,7 +222,7 @@ mod tests {
     const MESSAGE: &[u8] = include_bytes!("samples/message.bin");
 
     /// Feeds the bytes to a decoder in chunks of random length.
-    fn frames(stream: StreamKind, bytes: &[u8], seed: u64) -> Vec<Frame> {
+    fn decode_in_chunks(stream: StreamKind, bytes: &[u8], seed: u64) -> Vec<Frame> {
         let (mut rng, mut rest) = (Rng::new(seed, 0), bytes);
         let (mut decoder, mut frames) = (FrameDecoder::new(stream), Vec::new());
         while !rest.is_empty() {
@@ -236,51 +236,63 @@ mod tests {
     }
 
     #[test]
-    fn recorded_wires_are_decoded() {
+    fn a_recorded_append_stream_is_decoded() {
         let appends: Vec<_> =
-            frames(StreamKind::Append, APPEND, 1).iter().filter_map(Frame::message).collect();
+            decode_in_chunks(StreamKind::Append, APPEND, 1).iter().filter_map(Frame::message).collect();
+
         assert!(appends.iter().all(|message| message.kind == Kind::App && message.term > 0));
         let entries = appends.iter().flat_map(|message| &message.entries);
         assert!(entries.clone().any(|entry| entry.what == "set color blue"));
+
         // Every append has its index, also those that were abbreviated on the wire.
         for message in &appends {
             assert!(message.entries.first().is_none_or(|entry| entry.index == message.index + 1));
         }
+    }
+
+    #[test]
+    fn a_recorded_message_stream_is_decoded() {
         let messages: Vec<_> =
-            frames(StreamKind::Message, MESSAGE, 1).iter().filter_map(Frame::message).collect();
+            decode_in_chunks(StreamKind::Message, MESSAGE, 1).iter().filter_map(Frame::message).collect();
+
         assert!(messages.iter().any(|message| message.kind == Kind::VoteResp));
         assert!(messages.iter().all(|message| message.kind != Kind::Other));
     }
 
     #[test]
-    fn the_pieces_make_up_the_same_bytes() {
+    fn frames_preserve_the_original_bytes_however_the_input_is_chunked() {
         for (stream, bytes) in [
             (StreamKind::Append, APPEND),
             (StreamKind::Message, MESSAGE),
+            // Even a stream of the wrong kind must pass through unchanged.
             (StreamKind::Message, APPEND),
         ] {
-            let once = frames(stream, bytes, 1);
-            let joined: Vec<u8> = once.iter().flat_map(|frame| frame.bytes.clone()).collect();
+            let frames = decode_in_chunks(stream, bytes, 1);
+            let joined: Vec<u8> = frames.iter().flat_map(|frame| frame.bytes.clone()).collect();
             assert!(
                 bytes.starts_with(&joined) && joined.len() + 64 > bytes.len(),
-                "the last may be cut off"
+                "only an incomplete last frame may be missing"
             );
+
             for seed in 2..50 {
-                let others: Vec<u8> = frames(stream, bytes, seed)
+                let rejoined: Vec<u8> = decode_in_chunks(stream, bytes, seed)
                     .iter()
                     .flat_map(|frame| frame.bytes.clone())
                     .collect();
-                assert!(bytes.starts_with(&others));
+                assert!(bytes.starts_with(&rejoined));
             }
         }
     }
 
     #[test]
-    fn a_whole_append_says_the_same_to_whoever_has_not_read_before() {
-        for frame in frames(StreamKind::Append, APPEND, 1) {
-            let mut alone = FrameDecoder::new(StreamKind::Append);
-            alone.push_bytes(&frame.encode_in_full(7, 8));
-            assert_eq!(alone.next().unwrap().message(), frame.message());
+    fn an_append_encoded_in_full_can_be_decoded_without_the_earlier_frames() {
+        for frame in decode_in_chunks(StreamKind::Append, APPEND, 1) {
+            let mut fresh_decoder = FrameDecoder::new(StreamKind::Append);
+
+            // The member IDs 7 and 8 are arbitrary.
+            fresh_decoder.push_bytes(&frame.encode_in_full(7, 8));
+
+            assert_eq!(fresh_decoder.next().unwrap().message(), frame.message());
         }
     }
 }

@@ -218,26 +218,32 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn a_probe_that_a_starting_process_still_holds_leaves_the_port_free() {
+    fn an_open_probe_socket_does_not_block_its_port() {
         let port = free_port().unwrap();
-        let _copy = probe(port).unwrap();
+
+        // A child process that is just starting can still hold a copy of the probe.
+        let _open_probe = probe(port).unwrap();
         let _listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
+
+        // A listener does block the port.
         assert!(probe(port).is_err());
     }
 
     #[test]
-    fn ports_are_different_and_none_is_for_outgoing_connections() {
+    fn allocated_ports_are_distinct_and_outside_the_ephemeral_range() {
         let all = (0..100).flat_map(|_| {
             let Ports { proxy, peer, client } = free_ports().unwrap();
             [proxy, peer, client]
         });
         let all = all.collect::<Vec<_>>();
+
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len());
+
         // The OS picks the source port of an outgoing connection.
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let begins = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        let begins = begins.local_addr().unwrap().port();
-        assert!(!PORTS.contains(&begins), "{begins}");
+        let connection = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        let ephemeral_port = connection.local_addr().unwrap().port();
+        assert!(!PORTS.contains(&ephemeral_port), "{ephemeral_port}");
         assert!(all.iter().all(|port| PORTS.contains(port)), "{all:?}");
     }
 }

@@ -376,25 +376,31 @@ mod tests {
 
     /// A fake member answers with a recorded stream, which a peer requests through the proxy.
     #[tokio::test]
-    async fn what_is_let_through_arrives_byte_for_byte() {
+    async fn the_proxy_forwards_a_stream_unchanged_and_records_its_messages() {
         const BYTES: &[u8] = include_bytes!("samples/append.bin");
         let folder = tempfile::tempdir().unwrap();
         let addresses = Arc::new(Addresses::load_or_create(folder.path(), 2).unwrap());
         let ports = addresses.all();
+
+        // n1 serves the recording in small chunks.
         let member = TcpListener::bind((Ipv4Addr::LOCALHOST, ports[&1].peer)).await.unwrap();
-        let pieces = || {
+        let chunked_body = || {
             Body::from_stream(stream::iter(
                 BYTES.chunks(7).map(|chunk| Ok::<_, Infallible>(Bytes::from_static(chunk))),
             ))
         };
         let router =
-            Router::new().route("/raft/stream/msgapp/2", get(move || async move { pieces() }));
+            Router::new().route("/raft/stream/msgapp/2", get(move || async move { chunked_body() }));
         tokio::spawn(async move { axum::serve(member, router).await });
+
+        // Start n1's proxy.
         let journal = Arc::new(Journal::new(SystemInfo::default()));
         let network = Arc::new(Network::new(Arc::clone(&journal), Duration::from_millis(5)));
-        let at = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let port = at.local_addr().unwrap().port();
-        tokio::spawn(serve(at, MemberProxy { node: 1, network, addresses, http: http_client() }));
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        tokio::spawn(serve(listener, MemberProxy { node: 1, network, addresses, http: http_client() }));
+
+        // Request the stream as n2.
         let request = Request::get(format!("http://127.0.0.1:{port}/raft/stream/msgapp/2"))
             .header("X-PeerURLs", format!("http://127.0.0.1:{}", ports[&2].proxy))
             .body(Body::empty())
@@ -405,10 +411,13 @@ mod tests {
         while let Some(Ok(bytes)) = body.next().await {
             received.extend_from_slice(&bytes);
         }
+
+        // Only the recording's incomplete last frame may be missing.
         let (count, all) = (received.len(), BYTES.len());
         assert!(BYTES.starts_with(&received) && count + 64 > all, "{count} of {all}");
-        let seen = journal.trace();
-        assert!(seen.contains("set color blue") && !seen.contains("undecoded"), "{seen}");
+
+        let trace = journal.trace();
+        assert!(trace.contains("set color blue") && !trace.contains("undecoded"), "{trace}");
     }
 
     #[tokio::test]

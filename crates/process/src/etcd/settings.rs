@@ -51,15 +51,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_version_gets_the_option_that_it_has() {
+    fn newer_versions_get_their_settings_as_flags() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("n1.json");
-        let of = |version| to_arguments(version, json!({ "name": "n1" }), &file).unwrap();
-        let has = |version, flag: &str| of(version).iter().any(|argument| argument == flag);
-        assert!(has("3.6.0-rc.1", "--snapshot-catchup-entries=20") && has("3.6.4", "--name=n1"));
-        assert!(has("3.5.14", "--experimental-snapshot-catchup-entries=20") && !file.exists());
-        assert_eq!(of("3.5.13"), [format!("--config-file={}", file.display())]);
+        let has_flag = |version, flag: &str| {
+            let arguments = to_arguments(version, json!({ "name": "n1" }), &file).unwrap();
+            arguments.iter().any(|argument| argument == flag)
+        };
+
+        assert!(has_flag("3.6.4", "--name=n1"));
+        assert!(has_flag("3.6.0-rc.1", "--snapshot-catchup-entries=20"));
+        assert!(has_flag("3.5.14", "--experimental-snapshot-catchup-entries=20"));
+        assert!(!file.exists());
+    }
+
+    #[test]
+    fn versions_before_3_5_14_get_a_configuration_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("n1.json");
+
+        let arguments = to_arguments("3.5.13", json!({ "name": "n1" }), &file).unwrap();
+
+        assert_eq!(arguments, [format!("--config-file={}", file.display())]);
         let written: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-        assert!(written["name"] == "n1" && written["SnapshotCatchUpEntries"] == 20, "{written}");
+        assert_eq!(written["name"], "n1");
+        assert_eq!(written["SnapshotCatchUpEntries"], 20);
     }
 }

@@ -65,14 +65,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_read_as_people_write_them() {
-        let read =
-            |text: &str, tls| parse_endpoints(&[text.to_string()], tls).map(|urls| urls.join(" "));
-        let all = read("a, http://a:2379/,b:1,[::1]:2,http://c,", false).unwrap();
-        assert_eq!(all, "http://a:2379 http://b:1 http://[::1]:2 http://c:80");
-        assert_eq!(read("a,http://b:1", true).unwrap(), "https://a:2379 http://b:1");
-        for wrong in ["", "https://a:1", "unix://a:1", "a:x", "a:99999", "a:1/v3", "me:word@a:1"] {
-            assert!(read(wrong, false).is_err(), "{wrong}");
+    fn endpoints_are_completed_and_deduplicated() {
+        let endpoints = "a, http://a:2379/,b:1,[::1]:2,http://c,".to_string();
+
+        let urls = parse_endpoints(&[endpoints], false).unwrap();
+
+        assert_eq!(urls.join(" "), "http://a:2379 http://b:1 http://[::1]:2 http://c:80");
+    }
+
+    #[test]
+    fn with_tls_the_default_scheme_is_https() {
+        let urls = parse_endpoints(&["a,http://b:1".to_string()], true).unwrap();
+
+        assert_eq!(urls.join(" "), "https://a:2379 http://b:1");
+    }
+
+    #[test]
+    fn invalid_endpoints_are_rejected() {
+        // The HTTPS endpoint is invalid because TLS is off.
+        for text in ["", "https://a:1", "unix://a:1", "a:x", "a:99999", "a:1/v3", "me:word@a:1"] {
+            assert!(parse_endpoints(&[text.to_string()], false).is_err(), "{text}");
         }
     }
 }

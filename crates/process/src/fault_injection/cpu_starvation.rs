@@ -119,37 +119,47 @@ fn thread_waits(process_id: u32) -> BTreeMap<u32, Duration> {
 mod tests {
     use super::*;
 
-    /// The seconds of waiting after phases, each with its seconds and the milliseconds of waiting
-    /// in each.
-    fn shortage(phases: &[(u32, u64)]) -> Option<u64> {
-        let mut load = CpuMonitor::default();
+    /// Returns the reported shortage in seconds. Each phase is a length in seconds, and the
+    /// milliseconds spent waiting for a CPU during each of those seconds.
+    fn shortage_after(phases: &[(u32, u64)]) -> Option<u64> {
+        let mut monitor = CpuMonitor::default();
         for (seconds, waited) in phases {
             let sample = Sample { span: SAMPLE_INTERVAL, waited: Duration::from_millis(*waited) };
             for _ in 0..*seconds {
-                load.push(sample);
+                monitor.push(sample);
             }
         }
-        load.shortage().map(|shortage| shortage.waited.as_secs())
+        monitor.shortage().map(|shortage| shortage.waited.as_secs())
     }
 
     #[test]
     fn only_a_long_and_recent_shortage_counts() {
-        assert_eq!(shortage(&[(300, 0), (20, 900)]), Some(18));
-        assert_eq!(shortage(&[(10, 600)]), Some(6));
-        assert_eq!(shortage(&[(4, 1_000)]), None);
-        assert_eq!(shortage(&[(300, 400)]), None);
-        assert_eq!(shortage(&[(300, 1_000), (20, 0)]), None);
+        assert_eq!(shortage_after(&[(300, 0), (20, 900)]), Some(18));
+        assert_eq!(shortage_after(&[(10, 600)]), Some(6));
+
+        // The wait is under 5 seconds.
+        assert_eq!(shortage_after(&[(4, 1_000)]), None);
+
+        // The wait is under half of the time.
+        assert_eq!(shortage_after(&[(300, 400)]), None);
+
+        // Most of the last 30 seconds were fine.
+        assert_eq!(shortage_after(&[(300, 1_000), (20, 0)]), None);
     }
 
     #[test]
-    fn kvorums_own_stalls_count_too() {
-        let mut load = CpuMonitor::default();
+    fn a_stall_in_kvorum_itself_counts_as_a_shortage() {
+        let mut monitor = CpuMonitor::default();
+
+        // Five seconds of normal polls.
         for _ in 0..100 {
-            load.record_poll(Duration::from_millis(50), Vec::new);
+            monitor.record_poll(Duration::from_millis(50), Vec::new);
         }
-        assert_eq!(load.shortage(), None);
-        load.record_poll(Duration::from_secs(6), Vec::new);
+        assert_eq!(monitor.shortage(), None);
+
+        // One poll that takes six seconds.
+        monitor.record_poll(Duration::from_secs(6), Vec::new);
         let [span, waited] = [11, 6].map(Duration::from_secs);
-        assert_eq!(load.shortage(), Some(Sample { span, waited }));
+        assert_eq!(monitor.shortage(), Some(Sample { span, waited }));
     }
 }

@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_forgotten_is_retold_as_it_was_then() {
+    fn compaction_drops_old_events_and_leaves_no_gap_after_the_checkpoint() {
         let mut buffer = TraceBuffer::default();
         let statuses = (1..=8).map(|term| {
             TraceEventKind::Status(Status {
@@ -210,6 +210,8 @@ mod tests {
             })
         });
         let members = TraceEventKind::Members { voters: vec![1], learners: Vec::new() };
+
+        // Record terms 1 to 8, with a checkpoint just before term 5.
         for what in
             [TraceEventKind::Begun(SystemInfo::default()), members].into_iter().chain(statuses)
         {
@@ -218,7 +220,10 @@ mod tests {
             }
             buffer.push(&TraceEvent { at: Time::ZERO, what });
         }
+
         buffer.compact();
+
+        // The earliest terms are gone, and the remaining ones are consecutive.
         let events = format::read(&buffer.text).expect("the trace can be read");
         let terms: Vec<u64> = events
             .iter()

@@ -80,11 +80,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn problems_that_differ_only_in_numbers_and_quotations_are_one() {
+    fn problems_that_differ_only_in_numbers_and_quotations_are_merged() {
         let mut problems = Problems::default();
+
         problems.add(2, "line 9 is no message: `hello`.");
         problems.add(2, "it floods stderr.");
         problems.add(1, "line 10 is no message: `world`.");
+
         let lines = ["n1, n2: line 9 is no message: `hello`. (2 times)", "n2: it floods stderr."];
         assert_eq!(problems.summaries(), lines);
     }

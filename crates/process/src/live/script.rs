@@ -280,16 +280,17 @@ pub async fn run_script(cluster: Arc<impl LiveCluster>, text: &str, print: fn(&s
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use futures_util::future::BoxFuture;
     use kvorum_trace::TraceEventKind;
     use kvorum_trace::format::{SystemInfo, TraceAnswer};
 
     use super::*;
 
-    /// A cluster that refuses requests at once, and all other actions after a moment.
-    struct RefusingCluster(Arc<Journal>);
+    /// A cluster that rejects requests at once, and all other actions after a moment.
+    struct RejectingCluster(Arc<Journal>);
 
-    impl LiveCluster for RefusingCluster {
+    impl LiveCluster for RejectingCluster {
         fn journal(&self) -> &Arc<Journal> {
             &self.0
         }
@@ -311,56 +312,71 @@ mod tests {
         }
     }
 
-    /// Runs a script on a cluster that has broken these properties. Returns its error, and its
-    /// output.
-    async fn run(broken: &[&str], script: &str) -> (Option<String>, Vec<String>) {
+    struct ScriptResult {
+        error: Option<String>,
+        printed: Vec<String>,
+    }
+
+    /// Runs a script on a [`RejectingCluster`] that has already violated these properties.
+    async fn run_with_violations(violated: &[&str], script: &str) -> ScriptResult {
         let journal = Journal::new(SystemInfo { system: System::Etcd, ..SystemInfo::default() });
-        for property in broken {
+        for property in violated {
             let (property, sentence) = (property.to_string(), "It broke.".to_string());
             journal.record(TraceEventKind::Violated { property, sentence });
         }
         let (sender, printed) = std::sync::mpsc::channel();
         let print = Arc::new(move |line| sender.send(line).unwrap());
-        let runner = LiveScriptRunner::new(Arc::new(RefusingCluster(Arc::new(journal))), print);
+        let runner = LiveScriptRunner::new(Arc::new(RejectingCluster(Arc::new(journal))), print);
         let error = runner.run(script).await.err().map(|error| format!("{error:#}"));
-        (error, printed.try_iter().collect())
+        ScriptResult { error, printed: printed.try_iter().collect() }
     }
 
     #[tokio::test]
     async fn expect_linearizable_fails_only_for_linearizability() {
-        assert_eq!(run(&["election-safety"], "expect linearizable").await.0, None);
-        assert!(run(&["election-safety"], "expect holds").await.0.is_some());
-        let (error, _) = run(&["election-safety", "linearizability"], "expect linearizable").await;
-        assert!(error.unwrap().ends_with("the cluster violated linearizability: It broke"));
+        let other = ["election-safety"];
+        assert_eq!(run_with_violations(&other, "expect linearizable").await.error, None);
+        assert!(run_with_violations(&other, "expect holds").await.error.is_some());
+
+        let both = ["election-safety", "linearizability"];
+        let result = run_with_violations(&both, "expect linearizable").await;
+        expect![""].assert_eq(&result.error.unwrap());
     }
 
     #[tokio::test]
-    async fn an_expected_violation_that_is_missing_names_the_one_that_happened() {
+    async fn waiting_for_a_violation_that_never_happens_reports_what_happened_instead() {
         let script = "wait until violates linearizability for at most 1ms";
-        let error = run(&["election-safety"], script).await.0.unwrap();
-        assert!(error.ends_with("the cluster violated election-safety: It broke"), "{error}");
-        let error = run(&[], script).await.0.unwrap();
-        assert!(error.ends_with("no checked property is violated"), "{error}");
-        assert_eq!(run(&["election-safety", "linearizability"], script).await.0, None);
+
+        let result = run_with_violations(&["election-safety"], script).await;
+        expect![""].assert_eq(&result.error.unwrap());
+
+        let result = run_with_violations(&[], script).await;
+        expect![""].assert_eq(&result.error.unwrap());
+
+        // An additional violation doesn't matter if the expected one happened too.
+        let result = run_with_violations(&["election-safety", "linearizability"], script).await;
+        assert_eq!(result.error, None);
     }
 
     #[tokio::test]
-    async fn a_background_action_that_is_refused_at_once_fails_its_line() {
-        let (error, _) = run(&[], "wait 1ms\nset a 1 &\nwait 1ms").await;
-        assert_eq!(error.as_deref(), Some("line 2: not today"));
+    async fn a_background_action_that_is_rejected_at_once_fails_its_line() {
+        let result = run_with_violations(&[], "wait 1ms\nset a 1 &\nwait 1ms").await;
+
+        assert_eq!(result.error.as_deref(), Some("line 2: not today"));
     }
 
     #[tokio::test]
-    async fn a_background_action_that_is_refused_later_is_printed_and_fails_the_script() {
-        let (error, printed) = run(&[], "remove n2 &\nwait 200ms").await;
-        assert_eq!(printed, ["`remove n2 &` was rejected: not today"]);
-        assert_eq!(error, Some(format!("line 2: {}", printed[0])));
+    async fn a_background_action_that_is_rejected_later_is_printed_and_fails_the_script() {
+        let result = run_with_violations(&[], "remove n2 &\nwait 200ms").await;
+
+        assert_eq!(result.printed, ["`remove n2 &` was rejected: not today"]);
+        assert_eq!(result.error, Some(format!("line 2: {}", result.printed[0])));
     }
 
     #[test]
-    fn a_seed_is_refused_but_not_the_word_in_a_comment() {
+    fn a_seed_is_rejected_unless_it_is_in_a_comment() {
         assert!(parse_script("cluster 3 # any seed", System::Program).is_ok());
-        let refused = parse_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
-        assert!(refused.to_string().contains("has no seed"), "{refused}");
+
+        let error = parse_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
+        expect![""].assert_eq(&error.to_string());
     }
 }

@@ -46,9 +46,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_are_unified_and_digits_are_kept() {
+    fn canonical_json_is_normalized_without_rounding_large_integers() {
+        // The integer is 2^64 + 1, which fits neither a `u64` nor an `f64`.
         let written = r#"{ "b": [ 18446744073709551617, 1.50, true ], "a": {"x": "\u0041"} }"#;
         let value: &RawValue = serde_json::from_str(written).unwrap();
+
         assert_eq!(canonical(value), r#"{"a":{"x":"A"},"b":[18446744073709551617,1.5,true]}"#);
     }
 }

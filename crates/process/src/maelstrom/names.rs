@@ -101,13 +101,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_last_node_is_renamed() {
+    fn with_zero_based_names_only_the_last_node_is_renamed_to_n0() {
         let names = NodeNames { count: 2, has_n0: true };
         assert_eq!(names.all(), ["n0", "n1"]);
         assert_eq!(
             [0, 1, 2].map(|number| names.node_with_number(number)),
             [Some(2), Some(1), None]
         );
+
+        // Longer words and a name that is quoted on its own stay unchanged.
         let text = "n2 votes for n1, n2's `get 1 from n2`; not n21, run2 or `n2`: n2";
         let renamed = "n0 votes for n1, n0's `get 1 from n0`; not n21, run2 or `n2`: n0";
         assert_eq!(names.translate_text(text), renamed);

@@ -113,19 +113,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_distribution_has_the_mean_and_its_own_spread() {
+    fn latency_distributions_have_the_same_mean_but_different_maximums() {
         use LatencyDistribution::{Constant, Exponential, Uniform};
-        for (distribution, longest) in
+
+        // All numbers are in milliseconds.
+        for (distribution, max_delay_range) in
             [(Constant, 100..101), (Uniform, 190..201), (Exponential, 500..1_400)]
         {
             let mut rng = Rng::new(1, 0);
             let draw = |_| distribution.draw(Duration::from_millis(100), &mut rng).as_millis();
             let delays: Vec<_> = (0..10_000).map(draw).collect();
+
             assert!(
                 (95..105).contains(&(delays.iter().sum::<u128>() / 10_000)),
                 "{distribution:?}"
             );
-            assert!(longest.contains(delays.iter().max().unwrap()), "{distribution:?}");
+            assert!(max_delay_range.contains(delays.iter().max().unwrap()), "{distribution:?}");
         }
     }
 }

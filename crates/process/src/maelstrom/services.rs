@@ -301,61 +301,87 @@ mod tests {
         format!(r#""type":"write","key":"k","value":{value}"#)
     }
 
-    fn value(answer: &str) -> Option<u64> {
+    fn error_code_in(response: &str) -> Option<u64> {
+        serde_json::from_str::<Value>(response).unwrap()["code"].as_u64()
+    }
+
+    fn value_in(answer: &str) -> Option<u64> {
         serde_json::from_str::<Value>(answer).unwrap()["value"].as_u64()
     }
 
     #[test]
-    fn seq_kv_is_stale_for_others_and_never_goes_back() {
-        let mut ask = client(Service::SeqKv);
+    fn seq_kv_reads_can_be_stale_but_never_go_backward() {
+        let mut send = client(Service::SeqKv);
+
+        // n1 always reads its own writes.
         for written in 0..100 {
-            ask("n1", &write(written));
-            assert_eq!(value(&ask("n1", READ)), Some(written));
+            send("n1", &write(written));
+            assert_eq!(value_in(&send("n1", READ)), Some(written));
         }
-        let reads: Vec<_> = (0..50).map(|_| value(&ask("n2", READ)).unwrap()).collect();
+
+        // n2 starts a little behind, and catches up.
+        let reads: Vec<_> = (0..50).map(|_| value_in(&send("n2", READ)).unwrap()).collect();
         assert!(reads.is_sorted() && (68..99).contains(&reads[0]) && reads[49] == 99, "{reads:?}");
-        ask("n3", r#""type":"write","key":"other","value":1"#);
-        assert_eq!(value(&ask("n3", READ)), Some(99));
+
+        // Writing any key brings a client up to date.
+        send("n3", r#""type":"write","key":"other","value":1"#);
+        assert_eq!(value_in(&send("n3", READ)), Some(99));
     }
 
     #[test]
-    fn only_outdated_answers_of_seq_kv_count_as_stale() {
+    fn seq_kv_counts_exactly_the_outdated_responses_as_stale() {
         let (mut services, mut rng) = (Services::default(), Rng::new(1, 0));
-        let mut ask = |sender, fields: &str| {
+        let mut send = |sender, fields: &str| {
             let body = RawValue::from_string(format!("{{{fields}}}")).unwrap();
-            value(&services.respond(Service::SeqKv, sender, &body, &mut rng))
+            value_in(&services.respond(Service::SeqKv, sender, &body, &mut rng))
         };
+
         let mut outdated = 0;
         for written in 0..50 {
-            ask("n1", &write(written));
-            outdated += u64::from(ask("n2", READ) != Some(written));
+            send("n1", &write(written));
+            if send("n2", READ) != Some(written) {
+                outdated += 1;
+            }
         }
+
         assert!((1..50).contains(&outdated), "{outdated}");
         assert_eq!(services.stale_responses(), outdated);
     }
 
     #[test]
-    fn lww_kv_goes_back_and_forth_until_it_converges() {
-        let mut ask = client(Service::LwwKv);
+    fn lww_kv_can_miss_a_clients_own_write_but_converges() {
+        let mut send = client(Service::LwwKv);
+
+        // This service ignores `create_if_not_exists`. Error 20 means that the key is missing.
         let create = r#""type":"cas","key":"k","from":0,"to":1,"create_if_not_exists":true"#;
-        assert!(ask("n1", create).contains(r#""code":20"#));
+        assert_eq!(error_code_in(&send("n1", create)), Some(20));
+
         let misses_own_write = |written: &u64| {
-            ask("n1", &write(*written));
-            value(&ask("n1", READ)) != Some(*written)
+            send("n1", &write(*written));
+            value_in(&send("n1", READ)) != Some(*written)
         };
         assert!((0..50).filter(misses_own_write).count() > 0);
-        let last: BTreeSet<_> = (0..100).map(|_| value(&ask("n1", READ))).skip(50).collect();
+
+        // After 50 more reads, every replica returns the same value.
+        let last: BTreeSet<_> = (0..100).map(|_| value_in(&send("n1", READ))).skip(50).collect();
         assert_eq!(last.len(), 1);
     }
 
     #[test]
-    fn lin_kv_keeps_all_digits_and_timestamps_begin_at_zero() {
-        let mut ask = client(Service::LinKv);
-        ask("n1", r#""type":"write","key":"k","value":18446744073709551617"#);
+    fn lin_kv_compares_and_returns_large_integers_exactly() {
+        let mut send = client(Service::LinKv);
+        send("n1", r#""type":"write","key":"k","value":18446744073709551617"#);
+
+        // As an `f64`, this would equal the stored value. Error 22 means that they differ.
         let cas = r#""type":"cas","key":"k","from":18446744073709551618,"to":1"#;
-        assert!(ask("n2", cas).contains(r#""code":22"#));
-        assert_eq!(ask("n2", READ), r#"{"type":"read_ok","value":18446744073709551617}"#);
+        assert_eq!(error_code_in(&send("n2", cas)), Some(22));
+        assert_eq!(send("n2", READ), r#"{"type":"read_ok","value":18446744073709551617}"#);
+    }
+
+    #[test]
+    fn lin_tso_timestamps_start_at_zero() {
         let answer = client(Service::LinTso)("n1", r#""type":"ts","msg_id":7"#);
+
         assert_eq!(answer, r#"{"type":"ts_ok","ts":0,"in_reply_to":7}"#);
     }
 }

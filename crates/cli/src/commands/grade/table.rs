@@ -291,13 +291,15 @@ fn wrap_note(note: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_course::{
         ChallengeResult, PointValues, SubmissionGrader, Submissions, listed_submissions,
     };
 
     use super::*;
 
-    fn row(id: u32, file: &str) -> GradedSubmission {
+    /// A passing submission from a Moodle archive, by a student named Alex Kim with this ID.
+    fn submission(id: u32, file: &str) -> GradedSubmission {
         let mut class = Submissions::default();
         let path = format!("Systems-Week 3-4711.zip/Alex Kim_{id}_assignsubmission_file/{file}");
         class.add(&path, b"");
@@ -314,20 +316,26 @@ mod tests {
     }
 
     #[test]
-    fn shortened_paths_leave_namesakes_apart() {
-        let rows = [row(101, "answer.txt"), row(201, "answer.txt"), row(301, "kvorum-answer.txt")];
+    fn shortened_paths_still_distinguish_students_with_the_same_name() {
+        let rows = [
+            submission(101, "answer.txt"),
+            submission(201, "answer.txt"),
+            submission(301, "kvorum-answer.txt"),
+        ];
+
         let table = submissions_with_notes(&listed_submissions(&rows, &[]));
-        let lines: Vec<&str> = table.lines().skip(1).collect();
-        assert!(lines[0].contains("Kim_101…") && lines[1].contains("Kim_201…"), "{table}");
-        assert!(lines[2].contains("Alex Kim  301"), "{table}");
-        assert!(lines.iter().all(|line| columns(line) <= MAX_LINE_WIDTH), "{table}");
+
+        expect![""].assert_eq(&table);
+        assert!(table.lines().skip(1).all(|line| columns(line) <= MAX_LINE_WIDTH), "{table}");
     }
 
     #[test]
-    fn the_table_of_students_marks_copies() {
-        let mut rows = [row(101, "a"), row(102, "a")];
+    fn the_student_table_marks_a_copied_submission() {
+        let mut rows = [submission(101, "a"), submission(102, "a")];
         rows[1].same_as = Some("a.txt".to_string());
+
         let table = students_with_notes(&Gradebook::new(&rows, &[], None, &PointValues::default()));
-        assert!(table.ends_with("\n    one-term-two-leaders: the same run as a.txt\n"), "{table}");
+
+        expect![""].assert_eq(&table);
     }
 }

@@ -88,6 +88,8 @@ mod tests {
         {
             assert!(find_garbled([text].into_iter()).is_none(), "{text}");
         }
+
+        // One suspicious text isn't enough if most of the others are intact.
         assert!(find_garbled(["Köln", "Zürich", "Ã¶ is mojibake"].into_iter()).is_none());
     }
 }

@@ -82,12 +82,16 @@ fn take_field(fields: &mut BTreeMap<String, &RawValue>, name: &str) -> Result<St
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+
     use super::*;
 
     #[test]
-    fn the_last_line_of_a_key_counts() {
+    fn the_last_value_of_a_repeated_key_wins() {
+        // The parser also has to skip a blank line and a byte order mark, and keep `1.10` as it is.
         let text =
             "{\"key\":\"a\",\"value\":\"x\"}\r\n\r\n\u{feff}{ \"value\": 1.10, \"key\": \"a\" }";
+
         assert_eq!(
             parse(text).unwrap(),
             [(Key::new("a").unwrap(), Value::new("1.10").unwrap())].into()
@@ -95,17 +99,15 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_line_is_named() {
-        for (line, why) in [
-            (r#"{"key":"a","val"#, "expected one JSON object"),
-            (r#"["a","b"]"#, "expected one JSON object"),
-            (r#"{"key":"a"}"#, "`value` is missing"),
-            (r#"{"key":"a","value":null}"#, "`value` must be a string"),
-            (r#"{"key":"","value":"b"}"#, "a key needs"),
-            (r#"{"key":"a","value":"b","ttl":3}"#, "only `key` and `value`"),
-        ] {
-            let error = parse(&format!("\n{line}\n")).unwrap_err().to_string();
-            assert!(error.starts_with(&format!("line 2: {why}")), "{error}");
-        }
+    fn an_invalid_line_is_reported_with_its_number() {
+        // The blank first line makes each of these line 2.
+        let error_for = |line: &str| parse(&format!("\n{line}\n")).unwrap_err().to_string();
+
+        expect![""].assert_eq(&error_for(r#"{"key":"a","val"#));
+        expect![""].assert_eq(&error_for(r#"["a","b"]"#));
+        expect![""].assert_eq(&error_for(r#"{"key":"a"}"#));
+        expect![""].assert_eq(&error_for(r#"{"key":"a","value":null}"#));
+        expect![""].assert_eq(&error_for(r#"{"key":"","value":"b"}"#));
+        expect![""].assert_eq(&error_for(r#"{"key":"a","value":"b","ttl":3}"#));
     }
 }

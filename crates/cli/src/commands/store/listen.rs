@@ -77,18 +77,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_moves_only_if_the_store_takes_its_address() {
-        for (text, port) in [
+    fn the_app_changes_port_only_if_the_store_occupies_its_address() {
+        // The app prefers 127.0.0.1:8080, and falls back to port 8090.
+        for (store_address, app_port) in [
             (":8080", 8090),
             ("[::]:8080", 8090),
             ("http://localhost:8080/", 8090),
             ("10.0.0.1:8080", 8080),
             ("0.0.0.0:9000", 8080),
         ] {
-            let listen = Some(parse_address(text).unwrap());
+            let listen = Some(parse_address(store_address).unwrap());
             let args = ListenArgs { listen, token: TokenArgs { token_file: None } };
-            assert_eq!(args.app_port(8080), port, "{text}");
+            assert_eq!(args.app_port(8080), app_port, "{store_address}");
         }
-        assert!(parse_address("8080").is_err() && parse_address("10.0.0.1").is_err());
+    }
+
+    #[test]
+    fn a_bare_port_or_host_is_not_an_address() {
+        assert!(parse_address("8080").is_err());
+        assert!(parse_address("10.0.0.1").is_err());
     }
 }

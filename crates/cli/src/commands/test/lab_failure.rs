@@ -213,12 +213,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_unconfirmed_violations_in_fields_are_withdrawn() {
+    fn only_unconfirmed_violations_of_field_based_properties_are_withdrawn() {
         let broken = Judgment::Broken { at: Time::ZERO, how: String::new() };
-        let all = [Property::LogMatching, Property::StateMachineSafety, Property::OneVote];
-        let mut judgments = all.map(|property| (property.name(), broken.clone())).to_vec();
+
+        // The first two depend on guessing which fields hold a node's state, but the third doesn't.
+        let properties = [Property::LogMatching, Property::StateMachineSafety, Property::OneVote];
+        let mut judgments = properties.map(|property| (property.name(), broken.clone())).to_vec();
+
+        // Only the second violation is confirmed.
         withdraw_guesses(&mut judgments, &[Some(Property::StateMachineSafety), None]);
-        let kept: Vec<_> = judgments.iter().map(|(_, judgment)| *judgment == broken).collect();
-        assert_eq!(kept, [false, true, true]);
+
+        let is_still_violated: Vec<_> = judgments.iter().map(|(_, judgment)| *judgment == broken).collect();
+        assert_eq!(is_still_violated, [false, true, true]);
     }
 }

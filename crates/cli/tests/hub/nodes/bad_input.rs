@@ -4,29 +4,30 @@
 use std::fs;
 use std::time::Duration;
 
+use expect_test::expect;
 use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
 use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_trace::TraceEventKind;
 use serde_json::json;
 
-use crate::nodes::support::{Nodes, options, small};
+use crate::nodes::support::{Nodes, default_options, python_program};
 
 /// A cluster whose nodes answer every request, and whose n1 runs `lines` after `init`.
-async fn first_node_does(lines: &str) -> Nodes {
+async fn start_with_n1_running(lines: &str) -> Nodes {
     let lines = lines.replace('\n', "\n    ");
     let program =
         format!("reply(type=kind + '_ok')\nif kind == 'init' and me == 'n1':\n    {lines}");
-    Nodes::small(&program).await
+    Nodes::start_python(&program).await
 }
 
-async fn answers(nodes: &Nodes, node: u32) -> bool {
+async fn responds_to_ping(nodes: &Nodes, node: u32) -> bool {
     nodes.cluster.call(1, node, json!({ "type": "ping" })).await.is_some()
 }
 
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn lines_that_are_no_messages_are_named() {
-    let nodes = first_node_does(
+async fn invalid_output_is_reported_with_its_line_number() {
+    let nodes = start_with_n1_running(
         r#"print("hello \x1b[2J")
 print("\r")
 print({"dest": "n2"})
@@ -36,101 +37,131 @@ print("x" * 9_000_000)
 for _ in range(50): print("[]")"#,
     )
     .await;
-    assert!(answers(&nodes, 1).await);
-    let problems = nodes.problems();
-    let wanted = [
-        "n1: line 2 of its output is not a message: `hello  [2J`. Print other text to stderr.",
-        "n1: line 4 of its output is not a message (key must be a string at column 2): \
-         `{'dest': 'n2'}`.",
-        "n1: line 5 of its output is a message to `n0`, which does not exist. The nodes are n1 to \
-         n3.",
-        "n1: line 6 of its output responds to a client without `in_reply_to`",
-        "n1: line 7 of its output is longer than 4 MB. Further problems with this process won't be \
-         reported.",
-    ];
-    assert_eq!(problems.len(), wanted.len(), "{problems:#?}");
-    for (problem, wanted) in problems.iter().zip(wanted) {
-        assert!(problem.starts_with(wanted), "{problem}");
-    }
+
+    // n1 still works, and its response shows that all earlier output has been read.
+    assert!(responds_to_ping(&nodes, 1).await);
+
+    // The blank line is ignored, and reporting stops before the 50 lines at the end.
+    expect![""].assert_eq(&nodes.problems().join("\n"));
 }
 
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn a_node_that_crashes_says_why_and_can_be_restarted() {
+async fn a_crashed_node_is_reported_with_its_error_and_can_be_restarted() {
+    // n1 uses the undefined name `oops`, but only the first time that it starts.
     let nodes =
-        first_node_does("if not os.listdir(folder): open(folder + '/was', 'w'); oops").await;
-    nodes.sees("\"ended\"", 1).await;
-    let said = "exit status 1, after printing `NameError: name 'oops' is not defined";
-    let is_end = |event: &TraceEventKind| match event {
-        TraceEventKind::Ended { node: 1, said: reason } => reason.starts_with(said),
+        start_with_n1_running("if not os.listdir(folder): open(folder + '/was', 'w'); oops").await;
+
+    // The trace has the error and the traceback.
+    nodes.wait_for_trace("\"ended\"", 1).await;
+    let expected_reason = "exit status 1, after printing `NameError: name 'oops' is not defined";
+    let is_n1_crash = |event: &TraceEventKind| match event {
+        TraceEventKind::Ended { node: 1, said: reason } => reason.starts_with(expected_reason),
         _ => false,
     };
-    assert!(nodes.events().iter().any(is_end), "{:?}", nodes.events());
+    assert!(nodes.events().iter().any(is_n1_crash), "{:?}", nodes.events());
     assert!(nodes.printed(1).iter().any(|line| line.contains("node.py\", line 13")));
-    assert!(!answers(&nodes, 1).await && answers(&nodes, 2).await);
-    nodes.run("restart n1").await;
-    assert!(answers(&nodes, 1).await);
+
+    assert!(!responds_to_ping(&nodes, 1).await);
+    assert!(responds_to_ping(&nodes, 2).await);
+
+    nodes.run_script("restart n1").await;
+    assert!(responds_to_ping(&nodes, 1).await);
 }
 
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn a_flood_is_slowed_down() {
+async fn a_flood_of_output_is_reported_and_does_not_block_other_nodes() {
     for (line, wanted) in [
         ("send('lin-tso', type='ts')", "flooding the network at line"),
         ("log('x' * 5_000); sys.stderr.write('\\n' * 5_000)", "flooding stderr at line"),
     ] {
-        let nodes = first_node_does(&format!("while True: {line}")).await;
-        nodes.sees(wanted, 1).await;
-        assert!(answers(&nodes, 2).await);
+        let nodes = start_with_n1_running(&format!("while True: {line}")).await;
+
+        nodes.wait_for_trace(wanted, 1).await;
+        assert!(responds_to_ping(&nodes, 2).await);
+
+        // Long lines are cut to 1,000 characters and an ellipsis.
         assert!(nodes.printed(1).iter().all(|line| line.chars().count() <= 1_001));
     }
 }
 
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn a_node_that_never_answers_init_does_not_stop_the_others() {
+async fn the_cluster_starts_and_reports_a_node_that_ignores_init() {
     let nodes = Nodes::start(|folder| {
-        let program = small(folder.path(), "if me != 'n3': reply(type=kind + '_ok')");
-        Options { client_timeout: Duration::from_secs(3), ..options(program, folder) }
+        let program = python_program(folder.path(), "if me != 'n3': reply(type=kind + '_ok')");
+        Options { client_timeout: Duration::from_secs(3), ..default_options(program, folder) }
     })
     .await;
-    nodes.sees(r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#, 1).await;
+
+    nodes.wait_for_trace(r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#, 1).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn a_wrong_answer_is_named() {
-    let nodes = Nodes::small("reply(type='init_ok')").await;
-    nodes.run("set a 1 via n2").await;
-    nodes.sees(r#""answer":"unknown""#, 1).await;
-    assert!(nodes.problems()[0].contains("instead of `write_ok`"), "{:?}", nodes.problems());
+async fn a_response_of_the_wrong_type_is_reported_and_leaves_the_outcome_unknown() {
+    // The nodes respond to everything with `init_ok`.
+    let nodes = Nodes::start_python("reply(type='init_ok')").await;
+
+    nodes.run_script("set a 1 via n2").await;
+
+    nodes.wait_for_trace(r#""answer":"unknown""#, 1).await;
+    let problems = nodes.problems();
+    assert!(problems[0].contains("instead of `write_ok`"), "{problems:?}");
 }
 
-#[tokio::test]
-#[ignore = "needs Python and Node.js"]
-async fn a_program_that_does_not_start_is_explained() {
+/// Returns the error from starting a cluster of `command`.
+async fn start_error(command: &str, timeout_ms: u64) -> String {
     let folder = ScratchFolder::new().unwrap();
-    let file = |name: &str| {
+    let options = Options {
+        client_timeout: Duration::from_millis(timeout_ms),
+        ..default_options(NodeCommand::parse(command).unwrap(), &folder)
+    };
+    Cluster::start(options).await.err().unwrap().to_string()
+}
+
+#[tokio::test]
+#[ignore = "needs Python and Node.js"]
+async fn starting_a_missing_program_fails() {
+    let error = start_error("no-such-program-here", 60_000).await;
+
+    expect![""].assert_eq(&error);
+}
+
+#[tokio::test]
+#[ignore = "needs Python and Node.js"]
+async fn starting_a_file_that_is_not_executable_fails_with_a_hint() {
+    let folder = ScratchFolder::new().unwrap();
+
+    for (name, hint) in [("my raft.py", "Try \"python3 '"), ("raft", "is not executable")] {
         let file = folder.path().join(name);
         fs::write(&file, "").unwrap();
-        file.display().to_string()
-    };
-    for (command, patience, wanted) in [
-        ("no-such-program-here", 60_000, "Can't find the program no-such-program-here."),
-        (&file("my raft.py"), 60_000, "Try \"python3 '"),
-        (&file("raft"), 60_000, "is not executable"),
-        (
-            "sh -c 'echo oh no >&2; exit 3'",
-            60_000,
-            "n1 exited: exit status 3, after printing `oh no`.",
-        ),
-        ("sleep 600", 100, "n1: it didn't respond to `init`"),
-    ] {
-        let options = options(NodeCommand::parse(command).unwrap(), &folder);
-        let client_timeout = Duration::from_millis(patience);
-        let why =
-            Cluster::start(Options { client_timeout, ..options }).await.err().unwrap().to_string();
-        assert!(why.contains(wanted), "{command}: {why}");
+
+        let error = start_error(&file.display().to_string(), 60_000).await;
+
+        assert!(error.contains(hint), "{name}: {error}");
     }
-    assert!(NodeCommand::parse("python3 'raft.py").is_err() && NodeCommand::parse(" ").is_err());
+}
+
+#[tokio::test]
+#[ignore = "needs Python and Node.js"]
+async fn starting_a_program_that_exits_at_once_fails_with_its_status_and_output() {
+    let error = start_error("sh -c 'echo oh no >&2; exit 3'", 60_000).await;
+
+    assert!(error.contains("n1 exited: exit status 3, after printing `oh no`."), "{error}");
+}
+
+#[tokio::test]
+#[ignore = "needs Python and Node.js"]
+async fn starting_fails_if_no_node_responds_to_init() {
+    let error = start_error("sleep 600", 100).await;
+
+    assert!(error.contains("n1: it didn't respond to `init`"), "{error}");
+}
+
+#[test]
+fn a_blank_command_or_an_unclosed_quote_is_rejected() {
+    assert!(NodeCommand::parse(" ").is_err());
+    assert!(NodeCommand::parse("python3 'raft.py").is_err());
 }

@@ -4,12 +4,12 @@ use suites::incidents::{Engine, real};
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn the_incidents_pass() {
-    let on = "python3 content/programs/nodes/raft.py";
+fn every_incident_script_passes_on_the_python_raft() {
+    let node_command = "python3 content/programs/nodes/raft.py";
     real::assert_all_pass(
         Engine::Python,
         env!("CARGO_BIN_EXE_headless"),
-        on,
+        node_command,
         env!("CARGO_TARGET_TMPDIR"),
     );
 }

@@ -1,4 +1,4 @@
-//! Processes that speak Maelstrom's protocol, with the hub between them.
+//! Clusters of processes that speak Maelstrom's protocol, with Kvorum routing their messages.
 
 mod bad_input;
 mod incidents;

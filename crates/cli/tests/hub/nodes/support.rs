@@ -11,11 +11,11 @@ use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_trace::{TraceEventKind, format};
 
 /// How long a test waits for something that must happen.
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The beginning of each small program. It ends with a loop over the messages, whose body the test
 /// writes.
-const BEGINNING: &str = r#"import json, os, subprocess, sys, time
+const PYTHON_PRELUDE: &str = r#"import json, os, subprocess, sys, time
 folder = os.environ["KVORUM_DATA"]
 me = os.path.basename(folder)
 def send(dest, src=me, **body): print(json.dumps({"src": src, "dest": dest, "body": body}), flush=True)
@@ -33,45 +33,45 @@ pub(crate) struct Nodes {
     pub(crate) folder: ScratchFolder,
 }
 
-/// An example of `content/programs/nodes`, such as `example("python3", "raft.py")`.
-pub(crate) fn example(interpreter: &str, name: &str) -> NodeCommand {
+/// The command for a program in `content/programs/nodes`, such as `raft.py`.
+pub(crate) fn example_program(interpreter: &str, name: &str) -> NodeCommand {
     let file = format!("{}/../../content/programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
     NodeCommand::new(&[interpreter.to_string(), file]).expect("a command")
 }
 
-/// A program in Python that handles each message with these lines.
-pub(crate) fn small(folder: &Path, lines: &str) -> NodeCommand {
+/// Writes a Python program that runs `lines` for each message, and returns its command.
+pub(crate) fn python_program(folder: &Path, lines: &str) -> NodeCommand {
     let handler: String = lines.lines().map(|line| format!("    {line}\n")).collect();
     let file = folder.join("node.py");
-    fs::write(&file, BEGINNING.to_string() + &handler).expect("the folder takes files");
+    fs::write(&file, PYTHON_PRELUDE.to_string() + &handler).expect("the folder is writable");
     // Without its packages, Python starts sooner.
     NodeCommand::new(&["python3".into(), "-S".into(), file.display().to_string()])
         .expect("a command")
 }
 
-/// Three nodes with patient clients.
-pub(crate) fn options(program: NodeCommand, folder: &ScratchFolder) -> Options {
+/// Options for three nodes and a generous client timeout.
+pub(crate) fn default_options(program: NodeCommand, folder: &ScratchFolder) -> Options {
     Options {
         node_count: 3,
-        client_timeout: LIMIT,
+        client_timeout: TIMEOUT,
         ..Options::new(program, folder.path().to_path_buf())
     }
 }
 
 impl Nodes {
-    pub(crate) async fn start(options: impl FnOnce(&ScratchFolder) -> Options) -> Self {
+    pub(crate) async fn start(make_options: impl FnOnce(&ScratchFolder) -> Options) -> Self {
         let folder = ScratchFolder::new().expect("a folder");
-        let cluster = Cluster::start(options(&folder)).await.expect("the nodes start");
+        let cluster = Cluster::start(make_options(&folder)).await.expect("the nodes start");
         Self { cluster, folder }
     }
 
-    /// Three nodes of a [`small`] program.
-    pub(crate) async fn small(lines: &str) -> Self {
-        Self::start(|folder| options(small(folder.path(), lines), folder)).await
+    /// Starts three nodes of a [`python_program`].
+    pub(crate) async fn start_python(lines: &str) -> Self {
+        Self::start(|folder| default_options(python_program(folder.path(), lines), folder)).await
     }
 
     /// Runs a script that must pass.
-    pub(crate) async fn run(&self, script: &str) {
+    pub(crate) async fn run_script(&self, script: &str) {
         let result =
             run_script(Arc::clone(&self.cluster), script, |line| println!("  {line}")).await;
         if let Err(why) = result {
@@ -84,15 +84,15 @@ impl Nodes {
         events.into_iter().map(|event| event.what).collect()
     }
 
-    /// Waits until the trace contains a text so many times.
-    pub(crate) async fn sees(&self, text: &str, times: usize) {
-        until(text, || self.cluster.journal().trace().matches(text).count() >= times).await;
+    /// Waits until the trace contains `text` at least `times` times.
+    pub(crate) async fn wait_for_trace(&self, text: &str, times: usize) {
+        wait_until(text, || self.cluster.journal().trace().matches(text).count() >= times).await;
     }
 
     /// The lines that a node has printed to stderr.
-    pub(crate) fn printed(&self, of: u32) -> Vec<String> {
+    pub(crate) fn printed(&self, wanted_node: u32) -> Vec<String> {
         let line = |what| match what {
-            TraceEventKind::Printed { node, line } if node == of => Some(line),
+            TraceEventKind::Printed { node, line } if node == wanted_node => Some(line),
             _ => None,
         };
         self.events().into_iter().filter_map(line).collect()
@@ -109,11 +109,11 @@ impl Nodes {
 }
 
 /// Waits for a condition.
-pub(crate) async fn until(what: &str, is_met: impl Fn() -> bool) {
+pub(crate) async fn wait_until(what: &str, is_met: impl Fn() -> bool) {
     let waiting = async {
         while !is_met() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    assert!(tokio::time::timeout(LIMIT, waiting).await.is_ok(), "waited in vain for {what}");
+    assert!(tokio::time::timeout(TIMEOUT, waiting).await.is_ok(), "timed out waiting for {what}");
 }

@@ -64,9 +64,10 @@ mod tests {
     fn in_a_ring_each_node_reaches_a_majority_but_not_all() {
         for count in 4..=25 {
             let cuts = ring_of_majorities(&(1..=count).map(NodeId).collect::<Vec<_>>());
+
             for from in (1..=count).map(NodeId) {
-                let is_whole = |to: &NodeId| !cuts.contains(&Action::Cut { from, to: *to });
-                let reached = (1..=count).map(NodeId).filter(is_whole).count() as u32;
+                let is_reachable = |to: &NodeId| !cuts.contains(&Action::Cut { from, to: *to });
+                let reached = (1..=count).map(NodeId).filter(is_reachable).count() as u32;
                 assert!(count / 2 < reached && reached < count, "{reached} of {count}");
             }
         }

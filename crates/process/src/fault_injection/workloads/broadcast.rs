@@ -138,6 +138,8 @@ mod tests {
         let mut checker = Broadcast::new(Topology::Grid);
         checker.sent.resize_with(3, Visibility::default);
         let (read, ok) = (|| json!({ "type": "read" }), || json!({}));
+
+        // Each row is a broadcast or a read, with its start and end in microseconds.
         for (began, ended, request, body) in [
             (0, 10, json!({ "message": 0 }), ok()),
             (20, 30, read(), json!({ "messages": [0, 1] })),
@@ -154,6 +156,9 @@ mod tests {
                     .is_ok()
             );
         }
+
+        // Message 0 is acknowledged at 10, and the last read to miss it starts at 50. Message 1 is
+        // first seen at 30, and the last read to miss it starts at 100. Message 2 is never seen.
         assert_eq!(checker.stable_latencies(), [40, 70].map(Duration::from_micros));
     }
 }

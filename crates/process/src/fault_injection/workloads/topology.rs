@@ -59,8 +59,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn five_nodes_get_each_shape() {
+    fn each_topology_assigns_the_expected_neighbors_to_five_nodes() {
         let names = ["a", "b", "c", "d", "e"].map(String::from);
+
         for (topology, wanted) in [
             (Topology::Grid, "{a:[d,b],b:[e,c,a],c:[b],d:[a,e],e:[b,d]}"),
             (Topology::Line, "{a:[b],b:[a,c],c:[b,d],d:[c,e],e:[d]}"),
