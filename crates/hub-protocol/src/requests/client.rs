@@ -115,6 +115,7 @@ impl fmt::Display for ClientRequest {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_determinism::time::RealTime;
     use kvorum_playground::{Input, Speed};
 
@@ -138,10 +139,6 @@ mod tests {
             outside_answer(answers[0].1.as_ref())
         });
         (answer.status, answer.body)
-    }
-
-    fn error_text(line: &str) -> String {
-        ClientRequest::parse(line).unwrap_err().to_string()
     }
 
     #[test]
@@ -188,29 +185,28 @@ mod tests {
             "# nothing",
             "",
         ] {
-            assert!(
-                error_text(line).starts_with("participants can send"),
-                "{line}: {}",
-                error_text(line)
-            );
+            assert_eq!(ClientRequest::parse(line), Err(ClientRequestError::Other), "{line}");
         }
     }
 
     #[test]
     fn a_request_with_a_line_break_is_rejected() {
-        assert_eq!(error_text("set city Oslo\nkill n1"), "a request must fit on one line");
-        assert_eq!(error_text("set city\r Oslo"), "a request must fit on one line");
+        for line in ["set city Oslo\nkill n1", "set city\r Oslo"] {
+            assert_eq!(ClientRequest::parse(line), Err(ClientRequestError::SeveralLines));
+        }
     }
 
     #[test]
     fn a_syntax_error_is_reported_with_its_position() {
-        assert!(error_text("set city").starts_with("line 1, column 9: expected"));
+        let error = ClientRequest::parse("set city").unwrap_err();
+
+        expect![""].assert_eq(&error.to_string());
     }
 
     #[test]
     fn an_overlong_request_is_rejected() {
         let long = format!("set city {}", "x".repeat(MAX_LINE_BYTES));
-        assert_eq!(error_text(&long), "this request is too long");
+        assert_eq!(ClientRequest::parse(&long), Err(ClientRequestError::TooLong));
     }
 
     #[test]

@@ -197,6 +197,8 @@ fn to_rejection(
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+
     use super::*;
     use crate::ClientRequest;
 
@@ -242,12 +244,13 @@ mod tests {
     fn a_write_is_not_resent_if_its_session_may_have_expired_after_it_was_executed() {
         // After a change to the session timeout or to a clock, the gateway can't tell when the
         // session expired.
-        for experiment in ["timing session 20s", "clock n1 offset 100s"] {
+        let responses = ["timing session 20s", "clock n1 offset 100s"].map(|experiment| {
             let mut playground = after_outage();
             act(&mut playground, experiment);
 
-            let answer = send(&mut playground, "set city Lima");
-            assert!(answer.body.contains("may or may not"), "{experiment}: {answer:?}");
-        }
+            send(&mut playground, "set city Lima").body
+        });
+
+        expect![""].assert_debug_eq(&responses);
     }
 }

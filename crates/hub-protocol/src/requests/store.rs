@@ -101,6 +101,7 @@ pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_determinism::time::RealTime;
     use kvorum_playground::{Input, Speed};
     use kvorum_raft::store::{Key, Value};
@@ -196,7 +197,7 @@ mod tests {
         let (status, body) = send(&mut playground, "set", &[("key", "k"), ("value", "v")]);
 
         assert_eq!(status, 503);
-        assert!(body.starts_with("no response within 3s of simulated time"), "{body}");
+        expect![""].assert_eq(&body);
     }
 
     #[test]
@@ -220,6 +221,6 @@ mod tests {
         let (status, body) = send(&mut playground, "get", &[("key", "k")]);
 
         assert_eq!(status, 503);
-        assert!(body.contains("paused"), "{body}");
+        assert_eq!(body, Problem::StandsStill.to_string());
     }
 }

@@ -505,11 +505,10 @@ mod tests {
         );
 
         // Line 6 is the first branch's `cluster` command.
-        assert_eq!(
-            error_after_replacing("seed 9", "seed x")
-                .map(|error| error.to_string().contains("line 6")),
-            Some(true)
-        );
+        assert!(matches!(
+            error_after_replacing("seed 9", "seed x"),
+            Some(RecordingError::Mistake(mistake)) if mistake.line == 6
+        ));
     }
 
     #[test]

@@ -366,7 +366,7 @@ mod tests {
         go(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
         assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(last_chance));
-        assert!(found.text.contains("One event later, it's too late."));
+        expect![""].assert_eq(&found.text);
         assert_eq!(playground.instant().events, last_chance);
         assert!(playground.run().violation().is_none() && !playground.is_playing());
 
@@ -382,7 +382,7 @@ mod tests {
         // ...and so is the turning point.
         go(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
-        assert!(found.text.contains("One event later, it's too late."));
+        expect![""].assert_eq(&found.text);
     }
 
     /// Bisects `property`, asserts that the playground stays where it was, and returns the message.

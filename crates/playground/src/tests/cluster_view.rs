@@ -1,5 +1,7 @@
 //! What the view shows about nodes, requests, and violations.
 
+use expect_test::expect;
+
 use super::*;
 
 #[test]
@@ -257,7 +259,7 @@ fn the_summary_names_both_leaders_of_the_same_term() {
     play_for_millis(&mut playground, 2_000);
 
     let summary = playground.view().summary;
-    assert!(summary.violation.unwrap().sentence.contains("election-safety"));
+    expect![""].assert_eq(&summary.violation.unwrap().sentence);
     assert!(summary.leader.is_some() && summary.rivals.len() == 1, "{:?}", summary.rivals);
     assert!(!summary.rivals.contains(&summary.leader.unwrap()));
 }
@@ -271,7 +273,8 @@ fn a_violation_pauses_playback_and_is_named_in_the_summary() {
     play_for_millis(&mut playground, 3_000);
     assert!(!playground.is_playing());
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
-    assert!(sentence.contains("log-matching") && !sentence.contains("In total"), "{sentence}");
+    expect![""].assert_eq(&sentence);
+    assert!(!sentence.contains("In total"), "{sentence}");
     assert_eq!(what, "log-matching");
 
     // After a second property is violated, the summary describes that one and gives the total.
@@ -281,6 +284,6 @@ fn a_violation_pauses_playback_and_is_named_in_the_summary() {
     }
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(!sentence.contains("log-matching"), "{sentence}");
-    assert!(sentence.ends_with(" In total, 2 properties have been violated."), "{sentence}");
+    expect![""].assert_eq(&sentence);
     assert_eq!(what, "2 properties");
 }

@@ -1,5 +1,7 @@
 //! Commands that are typed into the console.
 
+use expect_test::expect;
+
 use super::*;
 
 #[test]
@@ -51,7 +53,7 @@ fn an_invalid_command_reports_an_error_and_leaves_the_cluster_unchanged() {
 
     // The value is missing.
     let problem = types(&mut playground, "set k").unwrap_err();
-    assert!(problem.to_string().contains("column 6"), "{problem}");
+    expect![""].assert_eq(&problem.to_string());
 
     assert_eq!(playground.run().cluster().digest(), before);
     // The console shows both commands and both errors.

@@ -1,5 +1,6 @@
 //! The captions for each basic action, and how long the user waits for its result.
 
+use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use test_support::sweep;
 
@@ -246,5 +247,5 @@ fn a_timed_out_write_from_manual_mode_is_said_to_have_an_unknown_outcome() {
     viewer.playground.apply(Input::Play).unwrap();
     viewer.watch_until(GaveUp);
 
-    assert!(viewer.transcript().contains("may still be committed"), "{}", viewer.transcript());
+    expect![""].assert_eq(&viewer.transcript());
 }

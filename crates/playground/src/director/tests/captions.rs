@@ -1,6 +1,7 @@
 //! Captions under overlapping actions, HTTP clients, fixed speeds, pauses, and jumps, and the
 //! tallies on the nodes' cards.
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::store::{Command, Key, Value};
@@ -137,7 +138,7 @@ fn an_http_write_waits_for_the_current_caption_and_names_its_client() {
     assert_eq!(viewer.last_beat.as_ref().unwrap().kind, BeatKind::Elected);
 
     viewer.watch_until(BeatKind::Saved);
-    assert!(viewer.transcript().contains("`a = b` from c1"), "{}", viewer.transcript());
+    expect![""].assert_eq(&viewer.transcript());
 }
 
 #[test]
@@ -188,7 +189,7 @@ fn a_step_that_breaks_a_safety_rule_gets_a_caption_but_no_explanation() {
         assert!(viewer.clock < RealTime::from_secs(30), "{}", viewer.transcript());
     }
 
-    assert!(viewer.last_beat.as_ref().unwrap().text.contains("becomes leader"));
+    expect![""].assert_eq(&viewer.last_beat.as_ref().unwrap().text);
     // The answers to *Why?* rely on Raft's guarantees, which no longer hold.
     assert_eq!(viewer.playground.reason(), None);
 }
@@ -233,11 +234,11 @@ fn why_explains_the_previous_caption_until_the_user_has_had_time_to_react() {
 
     // The winner has only just been announced, so *Why?* is still about the voting.
     viewer.watch_until(BeatKind::Elected);
-    assert!(viewer.playground.reason().unwrap().contains("two candidates can't both win"));
+    expect![""].assert_eq(&viewer.playground.reason().unwrap());
 
     // A second later, it's about the win.
     viewer.watch_for(RealTime::from_secs(1));
-    assert!(viewer.playground.reason().unwrap().contains("voted for"));
+    expect![""].assert_eq(&viewer.playground.reason().unwrap());
 }
 
 /// A leader can't commit an entry from an earlier term by counting its copies.

@@ -1,5 +1,6 @@
 //! Checks the explanations and offers for runs that differ from the usual classroom examples.
 
+use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use test_support::sweep;
 
@@ -169,8 +170,7 @@ fn a_leader_that_is_elected_in_an_outdated_term_is_explained() {
     viewer.run_command("kill leader");
     viewer.watch_until(Elected);
 
-    let reason = format!("hadn't heard that {isolated} is in a later term");
-    assert!(viewer.caption().contains(&reason), "{}", viewer.transcript());
+    expect![""].assert_eq(viewer.caption());
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn returning_to_the_default_raft_is_not_reported_as_a_single_rule() {
     viewer.watch_for(RealTime::from_secs(20));
 
     viewer.run_command("raft default");
-    assert!(viewer.caption().starts_with("The default Raft uses"), "{}", viewer.transcript());
+    expect![""].assert_eq(viewer.caption());
 }
 
 #[test]
@@ -209,9 +209,9 @@ fn basic_raft_suggests_a_write_when_a_new_leader_cannot_add_a_node_yet() {
     // Without a no-op entry, the new leader hasn't committed anything in its term.
     viewer.run_command("add n6");
     viewer.watch_until(GaveUp);
-    assert!(viewer.caption().contains("has yet to commit a write"), "{}", viewer.transcript());
+    expect![""].assert_eq(viewer.caption());
     viewer.watch_for(RealTime::from_secs(20));
-    assert!(viewer.caption().starts_with("n6 can't join until"), "{}", viewer.transcript());
+    expect![""].assert_eq(viewer.caption());
 
     // Following the two suggestions adds the node.
     for expected in ["Set city = Rome", "Add n6 again"] {
@@ -243,9 +243,10 @@ fn why_explains_that_basic_raft_commits_nothing_after_a_full_restart() {
         "cluster 3 seed 42\nraft paper\nset a 1\nkill n1 n2 n3\nrestart n1 n2 n3\nwait 2s",
     );
 
-    for node in 1..=3 {
+    let answers = [1, 2, 3].map(|node| {
         go(&mut playground, Input::Console(format!("why n{node} commit"))).unwrap();
-        let answer = &playground.console(0).next_back().unwrap().text;
-        assert!(answer.contains("an entry from its own term"), "{answer}");
-    }
+        playground.console(0).next_back().unwrap().text.clone()
+    });
+
+    expect![""].assert_debug_eq(&answers);
 }

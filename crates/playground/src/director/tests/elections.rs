@@ -1,5 +1,6 @@
 //! The captions of an election: what they cover, how long they stay, and their order.
 
+use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use test_support::sweep;
 
@@ -53,7 +54,7 @@ fn basic_raft_has_no_captions_about_pre_votes_or_no_op_entries() {
     viewer.assert_seen_in_order(&[Campaign, Voting, Elected, Heartbeats]);
     let transcript = viewer.transcript();
     assert!(!viewer.beat_kinds().iter().any(|kind| [PreVote, NoOp].contains(kind)), "{transcript}");
-    assert!(transcript.contains("times out, starts term 1 as a candidate"), "{transcript}");
+    expect![""].assert_eq(&transcript);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Comparison of two branches.
 
+use expect_test::expect;
 use kvorum_raft::NodeId;
 
 use super::*;
@@ -138,9 +139,10 @@ fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
         panic!("{view:?}")
     };
 
-    // The branches first differ when an election timer expires.
-    assert!(ours.text.unwrap().contains("it starts a pre-vote"));
-    assert!(theirs.text.unwrap().contains("it starts an election for term 2"));
+    // The branches first differ when an election timer expires, which starts a pre-vote on ours and
+    // an election on the other.
+    expect![""].assert_eq(&ours.text.unwrap());
+    expect![""].assert_eq(&theirs.text.unwrap());
     assert!(
         ours.at == theirs.at && ours.at > Time::from_micros(650_000),
         "long after the rule was switched"

@@ -1,5 +1,6 @@
 //! Differences between two instants and between two nodes.
 
+use expect_test::expect;
 use kvorum_raft::NodeId;
 
 use super::*;
@@ -159,9 +160,8 @@ fn diverged_logs_are_listed_from_the_first_difference_and_truncated() {
     // Both logs start with the same entry, so the lists begin at entry 2.
     let differences = playground.differences(Some(leader), DiffBase::Node(others[0]));
     let (theirs, own) = row(&differences, leader, "log").unwrap();
-    assert!(theirs.starts_with("2 (term 2): "), "{theirs}");
-    assert!(own.starts_with("2 (term 1): set key0 lost\n3 (term 1): "), "{own}");
-    assert!(own.contains("\nand ") && own.ends_with(" more"), "{own:?}");
+    expect![""].assert_eq(theirs);
+    expect![""].assert_eq(own);
 }
 
 #[test]

@@ -1,3 +1,4 @@
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
@@ -253,10 +254,7 @@ fn undo_and_explanations_stop_where_history_was_dropped() {
     // n1 was elected before the history that's left.
     playground.apply_and_finish(Input::Why(Question::Role(1))).unwrap();
     let lines = playground.explanation().unwrap().lines();
-    assert!(
-        lines.iter().any(|line| line.contains("before the start of the saved history")),
-        "{lines:?}"
-    );
+    expect![""].assert_debug_eq(&lines);
 
     playground.apply_and_finish(Input::Undo).unwrap();
     assert_eq!(value_on(&save_and_reopen(&playground), 1).unwrap(), "Oslo");

@@ -1,5 +1,6 @@
 //! Scripts in the console.
 
+use expect_test::expect;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_script::Runner;
 
@@ -176,7 +177,7 @@ fn a_script_with_a_syntax_error_is_rejected_before_it_starts() {
     let before = shown(&playground);
 
     let mistake = types(&mut playground, "kill n1\nkil n2").unwrap_err();
-    assert!(mistake.to_string().starts_with("line 2, column 1: "), "{mistake}");
+    expect![""].assert_eq(&mistake.to_string());
     assert_eq!(shown(&playground), before, "nothing is done");
 }
 
@@ -186,10 +187,7 @@ fn a_script_with_a_late_cluster_command_is_rejected_before_it_starts() {
     let before = shown(&playground);
 
     let late = types(&mut playground, "kill n1\ncluster 5").unwrap_err();
-    assert_eq!(
-        late.to_string(),
-        "line 2: `cluster` is only allowed as the first command in a script"
-    );
+    assert_eq!(late, Problem::LateCluster(2));
     assert_eq!(shown(&playground), before, "nothing is done");
 }
 
@@ -207,8 +205,7 @@ fn a_script_stops_at_the_first_failing_line_and_reports_its_number() {
     // n1 is down, so the expectation fails. The blank line counts toward the line number.
     act(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
     let unmet = finish_script(&mut playground).unwrap_err().to_string();
-    assert!(unmet.starts_with("line 3: not as expected: the leader is n"), "{unmet}");
-    assert!(unmet.ends_with(", not n1"), "{unmet}");
+    expect![""].assert_eq(&unmet);
     assert_eq!(printed(&playground, ConsoleKind::Error).last(), Some(&unmet));
     assert_eq!(playground.recording().actions.len(), 1);
     assert!(!playground.is_playing(), "it's paused again");
@@ -222,9 +219,7 @@ fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
     act(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = finish_script(&mut playground).unwrap_err().to_string();
 
-    let expected =
-        "line 2: timed out after waiting 2s of cluster time for a leader: there is no leader";
-    assert_eq!(problem, expected);
+    expect![""].assert_eq(&problem);
     assert_eq!(playground.now(), Time::from_micros(2_000_000));
     assert!(!playground.is_playing(), "it's paused again");
 }
@@ -290,10 +285,7 @@ fn an_action_scheduled_in_the_past_fails_the_script() {
 
     act(&mut playground, "at 1s kill n1\nat 500ms kill n2");
 
-    assert_eq!(
-        finish_script(&mut playground).unwrap_err().to_string(),
-        "line 2: this run is already past that time"
-    );
+    assert_eq!(finish_script(&mut playground), Err(Problem::InScript(2, Box::new(Problem::IsOver))));
 }
 
 #[test]
@@ -303,6 +295,5 @@ fn a_heartbeat_slower_than_the_election_timeout_is_accepted_with_a_warning() {
     act(&mut playground, "timing election 30ms..40ms heartbeat 50ms");
 
     let output = printed(&playground, ConsoleKind::Output);
-    assert!(output[0].starts_with("done: "), "{output:?}");
-    assert!(output[1].starts_with("Followers will time out between heartbeats."), "{output:?}");
+    expect![""].assert_debug_eq(&output);
 }

@@ -1,5 +1,6 @@
 //! Remarks about steps, undo, and actions in the past.
 
+use expect_test::expect;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
@@ -67,7 +68,7 @@ fn a_step_mentions_the_leaders_new_entry_only_once() {
     });
     let text = remarks.find(|text| text.contains("sends it to its followers")).unwrap();
 
-    assert!(text.contains("receives `set taste sweet`"), "{text}");
+    expect![""].assert_eq(&text);
     assert_eq!(text.matches(" appends ").count(), 1, "{text}");
 }
 

@@ -1,5 +1,6 @@
 //! The stale mark agrees with the `stale-reads` counter.
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_sim::check::Metric;
 use test_support::sweep;
@@ -47,17 +48,15 @@ fn a_failed_cas_does_not_excuse_a_stale_read() {
 #[test]
 fn the_caption_says_that_a_read_was_stale() {
     // A modified cluster gets its captions from the event log instead of the story.
-    for setup in ["", "rule read-confirmation off\n"] {
+    let captions = ["", "rule read-confirmation off\n"].map(|setup| {
         let mut playground = play_with_leader(&format!("{setup}{READ_AFTER_FAILED_CAS}"));
         go(&mut playground, Input::StepBack).unwrap();
         go(&mut playground, Input::SeekEnd).unwrap();
 
-        let caption = &playground.director().beat().unwrap().text;
-        assert!(
-            caption.ends_with("That's stale, because `b` was already acknowledged."),
-            "{caption}"
-        );
-    }
+        playground.director().beat().unwrap().text.clone()
+    });
+
+    expect![""].assert_debug_eq(&captions);
 }
 
 #[test]

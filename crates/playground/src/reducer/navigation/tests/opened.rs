@@ -1,6 +1,8 @@
 //! Runs that are opened from links, texts and storage: they begin at the instant that was shared.
 
 use kvorum_determinism::text::counts::grouped;
+use kvorum_script::Mistake;
+use kvorum_script::recording::RecordingError;
 
 use super::*;
 
@@ -38,31 +40,44 @@ fn canceling_an_opening_leaves_the_current_run_unchanged() {
 }
 
 #[test]
-fn an_invalid_recording_is_rejected_with_its_reason_or_line() {
-    let error_text = |text: &str| Recording::parse(text).unwrap_err().to_string();
-    let version = "# Kvorum recording, version 1\n";
+fn a_recording_without_a_supported_header_is_rejected() {
+    assert_eq!(Recording::parse(""), Err(RecordingError::NoRecording));
 
-    // The header is missing or has an unknown version.
-    assert!(error_text("").contains("isn't a recording"));
-    assert!(error_text("# Kvorum recording, version 9\n").contains("version 9"));
+    let error = Recording::parse("# Kvorum recording, version 9\n").unwrap_err();
+    let RecordingError::Version(header) = error else { panic!("{error:?}") };
+    assert!(header.contains("version 9"), "{header}");
+}
+
+#[test]
+fn an_invalid_line_in_a_recording_is_reported_by_number() {
+    // The header is line 1.
+    let error = |body: &str| {
+        Recording::parse(&format!("# Kvorum recording, version 1\n{body}")).unwrap_err()
+    };
+    let bad_line = |body: &str| match error(body) {
+        RecordingError::Line(line) | RecordingError::Mistake(Mistake { line, .. }) => line,
+        other => panic!("{other:?}"),
+    };
 
     // The `cluster` line is missing.
-    assert!(error_text(&format!("{version}kill n1")).contains("line 2"));
+    assert_eq!(bad_line("kill n1"), 2);
 
-    // An action lacks its time, its event count, or a valid node.
-    assert!(error_text(&format!("{version}cluster 3\nkill n1")).contains("line 3"));
-    assert!(error_text(&format!("{version}cluster 3\nat 1s kill n1")).contains("line 3"));
-    assert!(
-        error_text(&format!("{version}cluster 3\nat 1s 2 kill x")).contains("line 3, column 14")
-    );
+    // An action lacks its time or its event count.
+    assert_eq!(bad_line("cluster 3\nkill n1"), 3);
+    assert_eq!(bad_line("cluster 3\nat 1s kill n1"), 3);
+
+    // A syntax error has a column too.
+    assert!(matches!(
+        error("cluster 3\nat 1s 2 kill x"),
+        RecordingError::Mistake(Mistake { line: 3, column: 14, .. })
+    ));
 
     // Time goes backward.
-    let back = "at 2s 20 kill n1\nat 1s 30 kill n2";
-    assert!(error_text(&format!("{version}cluster 3\n{back}")).contains("line 4"));
+    assert_eq!(bad_line("cluster 3\nat 2s 20 kill n1\nat 1s 30 kill n2"), 4);
 
     // Deep nesting must not overflow the stack.
     let nested = "at 1s ".repeat(5_000);
-    assert!(error_text(&format!("{version}cluster 3\n{nested}kill n1")).contains("line 3"));
+    assert_eq!(bad_line(&format!("cluster 3\n{nested}kill n1")), 3);
 }
 
 #[test]
