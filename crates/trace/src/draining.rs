@@ -42,10 +42,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn items_keep_their_order_and_give_back_their_memory() {
+    fn draining_yields_items_in_order_and_frees_memory_along_the_way() {
         let mut items = draining((0..1_000_000_u64).collect());
+
+        // After half of the items are taken, nearly half of the memory has been freed.
         assert!(items.by_ref().take(500_000).eq(0..500_000));
         assert!(items.reversed.capacity() < 550_000);
+
         assert!(items.eq(500_000..1_000_000));
     }
 }

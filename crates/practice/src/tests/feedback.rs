@@ -1,5 +1,6 @@
 //! Checking responses, and what the feedback says about them.
 
+use expect_test::expect;
 use test_support::sweep;
 
 use super::{all_problems, feedback, generate, problem, problems, set};
@@ -9,8 +10,11 @@ use crate::{
     VoteResponse, WinnersResponse,
 };
 
+/// The `Append` scenario in which the follower already has the entries in the request, and more.
+const DELAYED_MESSAGE: u32 = 5;
+
 /// The key, and every response that differs from it in one choice.
-pub(super) fn responses(problem: &Problem) -> Vec<Response> {
+pub(super) fn key_and_near_misses(problem: &Problem) -> Vec<Response> {
     let numbers = || (0..=9).chain([u32::MAX]).map(Some);
     let mut all = vec![problem.key().clone()];
     match (problem.question(), problem.key().clone()) {
@@ -67,35 +71,41 @@ pub(super) fn responses(problem: &Problem) -> Vec<Response> {
                 Response::Safe(response)
             }));
         }
-        _ => all.extend(verdicts()),
+        _ => all.extend(all_possibility_responses()),
     }
     all
 }
 
-fn verdicts() -> Vec<Response> {
+fn all_possibility_responses() -> Vec<Response> {
     let verdict = |violation: Option<Violation>| {
         Response::Possible(PossibleResponse { possible: Some(violation.is_none()), violation })
     };
     Violation::ALL.map(Some).into_iter().chain([None]).map(verdict).collect()
 }
 
-fn wrong_solvers_answers(problem: &Problem) -> impl Iterator<Item = (Misconception, Response)> {
+/// The answer that a student with each applicable misconception would give.
+fn answers_by_misconception(problem: &Problem) -> impl Iterator<Item = (Misconception, Response)> {
     Misconception::ALL.iter().filter_map(|it| Some((*it, it.solve(problem.question())?)))
 }
 
 #[test]
-fn exactly_the_wrong_answers_miss_a_rule() {
+fn feedback_marks_a_missed_step_only_for_a_wrong_answer() {
     for problem in all_problems(sweep::size(3, 100)) {
         assert!(feedback(&problem, problem.key()).is_correct, "{:?}", problem.id());
-        let solved = wrong_solvers_answers(&problem).map(|(_, answer)| answer);
-        for response in responses(&problem).into_iter().chain(solved) {
+
+        let mistaken = answers_by_misconception(&problem).map(|(_, answer)| answer);
+        for response in key_and_near_misses(&problem).into_iter().chain(mistaken) {
             let feedback = feedback(&problem, &response);
+
+            // A wrong answer has one `FirstMissed` step, and any later misses are `Missed`.
             let mut missed =
                 feedback.steps.iter().map(|step| step.mark).filter(|it| *it != Mark::Followed);
-            let expected = Some(Mark::FirstMissed).filter(|_| !feedback.is_correct);
+            let expected = if feedback.is_correct { None } else { Some(Mark::FirstMissed) };
             let context = || format!("{:?}\n{response:?}\n{feedback:#?}", problem.id());
             assert_eq!(missed.next(), expected, "{}", context());
             assert!(missed.all(|mark| mark == Mark::Missed), "{}", context());
+
+            // The rest of the feedback agrees with the steps.
             assert_eq!(feedback.wrong_inputs.is_empty(), feedback.is_correct, "{}", context());
             assert_eq!(feedback.headline.starts_with("Not quite"), !feedback.is_correct);
             assert!(
@@ -108,34 +118,39 @@ fn exactly_the_wrong_answers_miss_a_rule() {
 }
 
 #[test]
-fn a_wrong_solvers_answer_gets_a_misconception_that_leads_to_it() {
+fn the_diagnosed_misconception_reproduces_the_wrong_answer() {
     for problem in all_problems(sweep::size(3, 100)) {
-        for (misconception, answer) in wrong_solvers_answers(&problem) {
+        for (misconception, answer) in answers_by_misconception(&problem) {
             let feedback = feedback(&problem, &answer);
-            let Some(named) = feedback.misconception else {
+
+            // A misconception can lead to the right answer by chance, and two can lead to the same
+            // wrong one.
+            let Some(diagnosed) = feedback.misconception else {
                 assert!(feedback.is_correct, "{misconception:?} in {:?}", problem.id());
                 continue;
             };
             assert!(!feedback.is_correct);
-            assert_eq!(named.solve(problem.question()), Some(answer), "{:?}", problem.id());
+            assert_eq!(diagnosed.solve(problem.question()), Some(answer), "{:?}", problem.id());
         }
     }
 }
 
 #[test]
-fn every_misconception_is_named_within_20_problems() {
+fn every_misconception_is_diagnosed_within_20_problems() {
     for seed in 0..sweep::size(4, 100) {
         for kind in Kind::ALL {
-            let mut unnamed = Misconception::ALL.to_vec();
-            unnamed.retain(|misconception| misconception.kind() == kind);
+            let mut undiagnosed = Misconception::ALL.to_vec();
+            undiagnosed.retain(|misconception| misconception.kind() == kind);
+
             for problem in set(kind, 20, seed).problem_ids().into_iter().map(generate) {
-                for (misconception, answer) in wrong_solvers_answers(&problem) {
+                for (misconception, answer) in answers_by_misconception(&problem) {
                     if feedback(&problem, &answer).misconception == Some(misconception) {
-                        unnamed.retain(|other| *other != misconception);
+                        undiagnosed.retain(|other| *other != misconception);
                     }
                 }
             }
-            assert_eq!(unnamed, [], "seed {seed}");
+
+            assert_eq!(undiagnosed, [], "seed {seed}");
         }
     }
 }
@@ -192,7 +207,7 @@ fn fixed_strategies(problem: &Problem) -> Vec<Response> {
                 [logs.entries(), logs.entries_where(|it| it.index == 1), on_majority, Vec::new()];
             marks.map(|entries| Response::Safe(SafeResponse { entries: Some(entries) })).into()
         }
-        _ => verdicts(),
+        _ => all_possibility_responses(),
     }
 }
 
@@ -200,6 +215,7 @@ fn fixed_strategies(problem: &Problem) -> Vec<Response> {
 fn no_fixed_strategy_scores_above_60_percent() {
     let sets = sweep::size(12, 200);
     for kind in Kind::ALL {
+        // Score each strategy, such as "always grant the vote," on sets of 8 problems.
         let mut scores = [0; 5];
         for id in (0..sets).flat_map(|seed| set(kind, 8, seed).problem_ids()) {
             let problem = generate(id);
@@ -214,7 +230,7 @@ fn no_fixed_strategy_scores_above_60_percent() {
 }
 
 #[test]
-fn half_of_a_rule_scores_at_most_70_percent() {
+fn applying_only_half_of_a_rule_scores_at_most_70_percent() {
     let sets = sweep::size(25, 200);
     for half_rule in [
         Misconception::VotersCompareLastTerms,
@@ -224,21 +240,24 @@ fn half_of_a_rule_scores_at_most_70_percent() {
         Misconception::OnlyTheSameIndexMatters,
         Misconception::CommitUpToLogLength,
     ] {
+        // Count the problems, in sets of 8, for which the half rule happens to give the key.
         let ids = (0..sets).flat_map(|seed| set(half_rule.kind(), 8, seed).problem_ids());
         let solved = ids
             .map(generate)
             .filter(|problem| half_rule.solve(problem.question()).as_ref() == Some(problem.key()));
         let percent = 100 * solved.count() as u64 / (8 * sets);
+
         println!("{half_rule:?}: {percent}%");
         assert!(percent <= 70, "{half_rule:?}: {percent}%");
     }
 }
 
 #[test]
-fn only_the_input_that_was_changed_is_marked() {
+fn changing_one_input_of_the_key_marks_at_most_one_input_as_wrong() {
     for problem in all_problems(2) {
-        for response in responses(&problem) {
+        for response in key_and_near_misses(&problem) {
             let mut wrong = feedback(&problem, &response).wrong_inputs;
+
             // These two change along with another input.
             wrong.retain(|input| !matches!(input, Input::NoneOfThem | Input::Violation));
             assert!(wrong.len() <= 1, "{:?}: {wrong:?}", problem.id());
@@ -247,11 +266,14 @@ fn only_the_input_that_was_changed_is_marked() {
 }
 
 #[test]
-fn an_unsafe_entry_is_marked_among_the_safe_ones() {
+fn only_the_unsafe_entry_in_a_selection_is_marked_as_wrong() {
     let problem = problem(Kind::Safe, 3, 4242);
     let Question::Safe(logs) = problem.question() else { panic!("wrong kind") };
+
+    // In this problem, the first two entries of the second log are safe, but the third isn't.
     let entries: Vec<EntryId> = logs.rows[1].entries().take(3).collect();
     let response = Response::Safe(SafeResponse { entries: Some(entries.clone()) });
+
     assert_eq!(feedback(&problem, &response).wrong_inputs, [Input::SafeEntry(entries[2])]);
 }
 
@@ -276,11 +298,9 @@ fn the_headline_does_not_present_one_safe_entry_as_the_whole_answer() {
         feedback(&problem, &response).headline
     };
 
-    assert_eq!(headline(&[]), "Not quite: entries 1 to 3 are safe.");
-    assert_eq!(headline(&safe[..1]), "Not quite: entries 1 to 3 are safe.");
-
-    let term = safe[2].term;
-    assert_eq!(headline(&safe[..2]), format!("Not quite: entry 3 from term {term} is safe too."));
+    expect![""].assert_eq(&headline(&[]));
+    expect![""].assert_eq(&headline(&safe[..1]));
+    expect![""].assert_eq(&headline(&safe[..2]));
 }
 
 #[test]
@@ -289,28 +309,31 @@ fn the_headline_does_not_present_one_winner_as_the_whole_answer() {
     let Response::Winners(WinnersResponse { nodes: Some(winners) }) = problem.key() else {
         panic!("wrong kind");
     };
-    let [first, second, third] = winners[..] else { panic!("wrong number of winners") };
+    let [first, second, _] = winners[..] else { panic!("wrong number of winners") };
     let headline = |marked: &[NodeId]| {
         let response = Response::Winners(WinnersResponse { nodes: Some(marked.to_vec()) });
         feedback(&problem, &response).headline
     };
 
-    assert_eq!(headline(&[]), format!("Not quite: {first}, {second}, and {third} can win."));
-    assert_eq!(headline(&[second]), format!("Not quite: {first} and {third} can win too."));
-    assert_eq!(headline(&[first, second]), format!("Not quite: {third} can win too."));
+    expect![""].assert_eq(&headline(&[]));
+    expect![""].assert_eq(&headline(&[second]));
+    expect![""].assert_eq(&headline(&[first, second]));
 }
 
 #[test]
-fn deleting_after_a_delayed_message_is_explained() {
-    let problem = problem(Kind::Append, 5, 1);
+fn deleting_the_entries_after_a_delayed_request_is_diagnosed() {
+    let problem = problem(Kind::Append, DELAYED_MESSAGE, 1);
     let (Question::Append(question), Response::Append(key)) = (problem.question(), problem.key())
     else {
         panic!("wrong kind");
     };
+
+    // The student wrongly deletes everything after the request's last entry.
     let first = question.request.last_index() + 1;
     let deleted = (first..=question.node.last_index()).collect();
     let feedback = feedback(&problem, &Response::Append(AppendResponse { deleted, ..key.clone() }));
-    assert_eq!(feedback.headline, format!("Not quite: entry {first} must stay."));
+
+    expect![""].assert_eq(&feedback.headline);
     assert_eq!(feedback.misconception, Some(Misconception::DeleteAfterPrevLogIndex));
     let marks: Vec<Mark> = feedback.steps.iter().map(|step| step.mark).collect();
     let followed = Mark::Followed;
@@ -318,48 +341,63 @@ fn deleting_after_a_delayed_message_is_explained() {
 }
 
 #[test]
-fn any_edit_that_results_in_the_right_log_is_accepted() {
-    let problem = problem(Kind::Append, 5, 1);
+fn replacing_an_entry_with_an_identical_one_is_accepted() {
+    let problem = problem(Kind::Append, DELAYED_MESSAGE, 1);
     let (Question::Append(question), Response::Append(key)) = (problem.question(), problem.key())
     else {
         panic!("wrong kind");
     };
+
+    // Deleting an entry and taking its copy from the request still results in the right log.
     let index = vec![question.request.last_index()];
     let replaced = AppendResponse { deleted: index.clone(), taken: index, ..key.clone() };
+
     assert!(feedback(&problem, &Response::Append(replaced)).is_correct);
 }
 
 #[test]
 fn next_index_may_drop_by_one_or_follow_the_hint() {
-    let mut has_choice = false;
+    let mut saw_two_valid_answers = false;
     for problem in problems(Kind::Leader, 5) {
         let (Question::Leader(question), Response::Leader(key)) =
             (problem.question(), problem.key())
         else {
             panic!("wrong kind");
         };
+
+        // Only the problems with a rejection have a hint.
         let Some((old, hint)) = question.next_index.zip(question.reply.hint) else { continue };
         let accepts = |next| {
             let response = LeaderResponse { next_index: Some(next), ..*key };
             feedback(&problem, &Response::Leader(response)).is_correct
         };
+
         assert!(accepts(old - 1) && accepts(hint.conflict_index));
         assert!(!accepts(old) && !accepts(hint.conflict_index - 1));
-        has_choice |= hint.conflict_index < old - 1;
+        saw_two_valid_answers |= hint.conflict_index < old - 1;
     }
-    assert!(has_choice);
+
+    assert!(saw_two_valid_answers);
 }
 
 #[test]
-fn an_incomplete_answer_gets_a_prompt() {
+fn an_unfilled_form_is_incomplete_rather_than_wrong() {
     for problem in all_problems(1) {
         let mut response = problem.initial_response();
+
+        // This form starts out filled in, so clear one of its fields.
         if let Response::Leader(leader) = &mut response {
             leader.commit_index = None;
         }
+
         assert!(matches!(problem.check(&response), Ok(Outcome::Incomplete(_))), "{response:?}");
     }
+}
+
+#[test]
+fn calling_logs_impossible_without_a_reason_is_incomplete() {
     let no_reason = Response::Possible(PossibleResponse { possible: Some(false), violation: None });
+
     assert!(matches!(problem(Kind::Possible, 1, 1).check(&no_reason), Ok(Outcome::Incomplete(_))));
 }
 
@@ -374,16 +412,18 @@ fn a_response_that_does_not_fit_the_problem_is_an_error() {
             taken: taken.into(),
         })
     };
-    let vote = VoteResponse {
+    let vote_for_unknown_node = VoteResponse {
         vote_granted: Some(true),
         current_term: Some(1),
         voted_for: Some(NodeId(9)),
         role: Role::Follower,
     };
     let no_entry = EntryId { index: 0, term: 0 };
+
+    // The first response has the wrong kind. The others list nodes or entries that don't exist.
     for (kind, response) in [
         (Kind::Vote, append(&[], &[])),
-        (Kind::Vote, Response::Vote(vote)),
+        (Kind::Vote, Response::Vote(vote_for_unknown_node)),
         (Kind::Append, append(&[0], &[])),
         (Kind::Append, append(&[1; 1000], &[])),
         (Kind::Append, append(&[], &[u32::MAX])),
@@ -395,18 +435,28 @@ fn a_response_that_does_not_fit_the_problem_is_an_error() {
 }
 
 #[test]
-fn a_response_survives_serialization_and_damage_never_panics() {
+fn a_response_round_trips_through_json_and_20_bytes_of_postcard() {
     for problem in all_problems(1) {
         let json = serde_json::to_string(problem.key()).unwrap();
         assert_eq!(serde_json::from_str::<Response>(&json).unwrap(), *problem.key());
+
         let bytes = postcard::to_allocvec(problem.key()).unwrap();
         assert!(bytes.len() <= 20);
         assert_eq!(postcard::from_bytes::<Response>(&bytes).unwrap(), *problem.key());
+    }
+}
+
+#[test]
+fn checking_a_response_with_a_corrupted_byte_does_not_panic() {
+    for problem in all_problems(1) {
+        let bytes = postcard::to_allocvec(problem.key()).unwrap();
+
         for (position, byte) in
             (0..bytes.len()).flat_map(|at| [0, 1, 7, 255].map(|byte| (at, byte)))
         {
             let mut damaged = bytes.clone();
             damaged[position] = byte;
+
             if let Ok(response) = postcard::from_bytes::<Response>(&damaged) {
                 assert!(matches!(problem.check(&response), Ok(_) | Err(Error::DamagedResponse)));
             }

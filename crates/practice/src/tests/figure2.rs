@@ -422,7 +422,7 @@ fn check_line(text: &str, solve: Solver, branches: &mut Branches) -> Checked {
 }
 
 /// Checks 100 problems (3,400 in a full sweep), which must take every branch in `expected`.
-fn check_key(kind: Kind, solve: Solver, expected: &[&'static str]) {
+fn assert_keys_match_solver(kind: Kind, solve: Solver, expected: &[&'static str]) {
     let mut branches = Branches::new();
     // Only the first problem is kept for each complaint, so that the report stays readable.
     let mut failures = BTreeMap::new();
@@ -447,7 +447,7 @@ fn check_key(kind: Kind, solve: Solver, expected: &[&'static str]) {
 
 #[test]
 fn vote_keys_follow_figure_2() {
-    let branches = [
+    let required_branches = [
         "denied: already voted",
         "denied: earlier last term",
         "denied: earlier last term, longer log",
@@ -458,12 +458,13 @@ fn vote_keys_follow_figure_2() {
         "granted: later last term, shorter log",
         "granted: same candidate again",
     ];
-    check_key(Kind::Vote, solve_vote, &branches);
+
+    assert_keys_match_solver(Kind::Vote, solve_vote, &required_branches);
 }
 
 #[test]
 fn append_keys_follow_figure_2() {
-    let branches = [
+    let required_branches = [
         "rejected: no entry",
         "rejected: different term",
         "heartbeat",
@@ -477,13 +478,14 @@ fn append_keys_follow_figure_2() {
         "commit: up to the last new entry",
         "commit: stops before unverified entries",
     ];
-    check_key(Kind::Append, solve_append, &branches);
+
+    assert_keys_match_solver(Kind::Append, solve_append, &required_branches);
 }
 
 #[test]
 fn leader_keys_follow_figure_2() {
     // "failure: no hint" is absent because every generated consistency failure has a hint.
-    let branches = [
+    let required_branches = [
         "matchIndex rises",
         "matchIndex stays",
         "commit: current term",
@@ -493,5 +495,6 @@ fn leader_keys_follow_figure_2() {
         "failure: hint of a conflicting term",
         "failure: hint of a short log",
     ];
-    check_key(Kind::Leader, solve_leader, &branches);
+
+    assert_keys_match_solver(Kind::Leader, solve_leader, &required_branches);
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use expect_test::expect;
 use kvorum_board::Board;
 use kvorum_determinism::digest::Digest;
 use kvorum_script::Runner;
@@ -17,9 +18,10 @@ use crate::{
     blackboard_exercise,
 };
 
+/// The kinds whose problems come from a simulated run.
 const RUN_KINDS: [Kind; 3] = [Kind::Vote, Kind::Append, Kind::Leader];
 
-fn node(problem: &Problem) -> Option<&NodeState> {
+fn receiving_node(problem: &Problem) -> Option<&NodeState> {
     match problem.question() {
         Question::Vote(question) => Some(&question.node),
         Question::Append(question) => Some(&question.node),
@@ -35,6 +37,7 @@ fn version_1_never_changes() {
     assert_eq!(digest_of_version(1).to_string(), "274c63a6c75aff9d");
 }
 
+/// As with version 1, add a new generator version instead of updating this digest.
 #[test]
 fn version_2_never_changes() {
     assert_eq!(digest_of_version(2).to_string(), "59c5593390b5762d");
@@ -67,7 +70,7 @@ fn sorted(value: &Value) -> String {
 }
 
 #[test]
-fn every_problem_is_small_enough_for_a_phone() {
+fn every_log_has_at_most_6_entries_so_that_it_fits_on_a_phone() {
     for problem in all_problems(sweep::size(10, 300)) {
         let width = match problem.question() {
             Question::Vote(it) => it.node.last_index().max(it.request.last_log_index),
@@ -77,18 +80,23 @@ fn every_problem_is_small_enough_for_a_phone() {
                 logs.width()
             }
         };
+
         assert!((1..=6).contains(&width), "{:?} has {width} entries", problem.id());
     }
 }
 
 #[test]
-fn problems_vary() {
+fn generated_problems_are_varied() {
     for kind in Kind::ALL {
         let all: Vec<Problem> = problems(kind, 8).collect();
+
+        // At least 90% of the questions are distinct.
         let distinct: BTreeSet<_> = all.iter().map(|it| format!("{:?}", it.question())).collect();
         assert!(distinct.len() * 10 >= all.len() * 9, "{kind:?}: {}", distinct.len());
+
+        // Simulated problems also cover both cluster sizes, all five nodes, and several terms.
         if RUN_KINDS.contains(&kind) {
-            let nodes = || all.iter().filter_map(node);
+            let nodes = || all.iter().filter_map(receiving_node);
             let sizes: BTreeSet<_> = nodes().map(|node| node.cluster_size).collect();
             assert_eq!(sizes, [3, 5].into());
             assert_eq!(nodes().map(|node| node.id).collect::<BTreeSet<_>>().len(), 5);
@@ -97,8 +105,10 @@ fn problems_vary() {
     }
 }
 
+/// Figure 2 sets commitIndex to min(leaderCommit, index of last new entry), which is ambiguous if
+/// that would lower it or if no entry is new.
 #[test]
-fn append_problems_avoid_what_figure_2_leaves_open() {
+fn append_problems_avoid_ambiguous_commit_index_updates() {
     for problem in problems(Kind::Append, sweep::size(10, 300)) {
         let (Question::Append(question), Response::Append(key)) =
             (problem.question(), problem.key())
@@ -106,21 +116,26 @@ fn append_problems_avoid_what_figure_2_leaves_open() {
             panic!("wrong kind");
         };
         let (node, request) = (&question.node, &question.request);
+
         if key.success == Some(true) && request.leader_commit > node.commit_index {
             assert!(request.last_index() >= node.commit_index, "{:?}", problem.id());
-            let is_clear = !key.taken.is_empty()
+
+            // Either there's a new entry, or the meaning of "last new entry" doesn't matter.
+            let is_unambiguous = !key.taken.is_empty()
                 || request.leader_commit <= request.last_index()
                 || request.last_index() == node.commit_index;
-            assert!(is_clear, "{:?}", problem.id());
+            assert!(is_unambiguous, "{:?}", problem.id());
         }
     }
 }
 
 #[test]
-fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
+fn running_a_problems_script_reproduces_its_question_and_its_key() {
     for problem in RUN_KINDS.into_iter().flat_map(|kind| problems(kind, sweep::size(3, 100))) {
         let Watch::Run { script, deliver } = problem.watch() else { panic!("no script") };
-        let (id, before) = (problem.id(), node(&problem).unwrap());
+        let (id, before) = (problem.id(), receiving_node(&problem).unwrap());
+
+        // The script stops in the state that the question shows, with its message in flight.
         let mut runner = Runner::default();
         runner.run_script(script).unwrap_or_else(|failure| panic!("{id:?}: {failure}\n{script}"));
         assert_eq!(node_state(runner.run().cluster(), before.id).as_ref(), Some(before), "{id:?}");
@@ -129,6 +144,7 @@ fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
             assert_eq!(variable.before, variable.now, "{id:?}: {}", variable.name);
         }
 
+        // Delivering the message puts the node in the state that the key describes.
         runner.run_script(&format!("{deliver}\nwait 50ms\nexpect holds")).unwrap();
         let after = node_state(runner.run().cluster(), before.id).unwrap();
         let (term, commit) = (Some(after.current_term), Some(after.commit_index));
@@ -152,22 +168,36 @@ fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
     }
 }
 
-#[test]
-fn watching_a_reply_shows_whether_the_leader_counted_it() {
-    for (scenario, decision, changes) in [(7, "so it ignored", false), (0, "so it committed", true)]
-    {
-        let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario, seed: 4242 });
-        let Watch::Run { script, deliver } = problem.watch() else { panic!("no script") };
-        let mut runner = Runner::default();
-        runner.run_script(&format!("{script}{deliver}\nwait 50ms")).unwrap();
+/// Runs a problem's script, delivers the reply, and returns whether `matchIndex` changed.
+fn reply_changes_match_index(problem: &Problem) -> bool {
+    let Watch::Run { script, deliver } = problem.watch() else { panic!("no script") };
+    let mut runner = Runner::default();
+    runner.run_script(&format!("{script}{deliver}\nwait 50ms")).unwrap();
 
-        let variables = problem.variables(runner.run().cluster()).unwrap();
-        let match_index = variables.iter().find(|it| it.name.starts_with("matchIndex")).unwrap();
-        assert_eq!(match_index.before != match_index.now, changes);
-        assert!(problem.decision_caption().unwrap().contains(decision));
-    }
+    let variables = problem.variables(runner.run().cluster()).unwrap();
+    let match_index = variables.iter().find(|it| it.name.starts_with("matchIndex")).unwrap();
+    match_index.before != match_index.now
 }
 
+#[test]
+fn watching_a_reply_from_an_old_term_shows_that_it_is_ignored() {
+    // Scenario 7 is `reply_from_an_old_term`.
+    let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario: 7, seed: 4242 });
+
+    assert!(!reply_changes_match_index(&problem));
+    expect![""].assert_eq(&problem.decision_caption().unwrap());
+}
+
+#[test]
+fn watching_a_reply_that_completes_a_majority_shows_the_commit() {
+    // Scenario 0 is `majority_reached`.
+    let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario: 0, seed: 4242 });
+
+    assert!(reply_changes_match_index(&problem));
+    expect![""].assert_eq(&problem.decision_caption().unwrap());
+}
+
+/// Checks that the problem's message is the only one in flight.
 fn assert_only_message(cluster: &Cluster, problem: &Problem) {
     let bodies: Vec<&Body> = cluster.network().flights().map(|flight| &flight.body).collect();
     let [Body::Raft(sent)] = bodies[..] else { panic!("{:?}: {bodies:?}", problem.id()) };
@@ -180,7 +210,10 @@ fn assert_only_message(cluster: &Cluster, problem: &Problem) {
         Question::Leader(question) => (question.reply.from, question.reply.term),
         _ => panic!("wrong kind"),
     };
-    assert_eq!((sent.from, sent.to, sent.term.0), (from, node(problem).unwrap().id, term.into()));
+    assert_eq!(
+        (sent.from, sent.to, sent.term.0),
+        (from, receiving_node(problem).unwrap().id, term.into())
+    );
 }
 
 #[test]
@@ -189,6 +222,7 @@ fn the_blackboard_gives_the_same_answers_as_the_key() {
         for problem in problems(kind, sweep::size(5, 100)) {
             let Watch::Board(text) = problem.watch() else { panic!("no board") };
             let board = Board::parse(text).unwrap().explain();
+
             match problem.key() {
                 Response::Winners(key) => {
                     let names: Vec<_> =
@@ -205,12 +239,15 @@ fn the_blackboard_gives_the_same_answers_as_the_key() {
     }
 }
 
+/// A scenario searches for random logs, and falls back on a fixed example if it finds none.
 #[test]
-fn each_fallback_suits_its_scenario_and_is_rarely_needed() {
+fn each_fallback_example_is_valid_and_rarely_needed() {
     let seeds = sweep::size(10, 200);
     for kind in Kind::ALL {
         for scenario in logs::scenarios(kind) {
             assert!(scenario.example(kind).is_some(), "{}", scenario.example);
+
+            // The search may fail for at most 10% of the seeds.
             let fails = |seed: &u64| scenario.search(kind, &mut Random::new(&[*seed])).is_none();
             let failures = (0..seeds).filter(fails).count() as u64;
             assert!(failures * 10 <= seeds, "{}: {failures}", scenario.example);
@@ -222,15 +259,18 @@ fn each_fallback_suits_its_scenario_and_is_rarely_needed() {
 fn any_three_blackboard_exercises_in_a_row_include_figure_8_and_impossible_logs() {
     let explain = |seed| Board::parse(&blackboard_exercise(seed)).unwrap().explain();
     let boards: Vec<_> = (0..sweep::size(15, 300)).map(explain).collect();
-    let has_trap = |board: &kvorum_board::Explanation| {
+
+    // As in Figure 8 of the paper, an entry is on a majority of the nodes but still isn't safe.
+    let resembles_figure_8 = |board: &kvorum_board::Explanation| {
         let logs = board.board.logs();
         board.unsafe_entries().iter().any(|entry| {
             let prefix = &logs[entry.square.node][..=entry.square.index];
             2 * logs.iter().filter(|log| log.starts_with(prefix)).count() > logs.len()
         })
     };
+
     for three in boards.windows(3) {
-        assert!(three.iter().any(has_trap));
+        assert!(three.iter().any(resembles_figure_8));
         assert!(three.iter().any(|board| board.is_possible() == Some(false)));
     }
 }

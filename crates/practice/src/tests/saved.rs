@@ -1,5 +1,6 @@
 //! The formats that outlive a page: links, homework IDs, and progress.
 
+use expect_test::expect;
 use serde_json::Value;
 
 use super::{generate, remaining, set, version_1_set};
@@ -8,18 +9,21 @@ use crate::{
     ProblemSet, Progress, Session, Tally,
 };
 
-fn id(kind: Kind, seed: u32) -> ProblemId {
+fn problem_id(kind: Kind, seed: u32) -> ProblemId {
     ProblemId { version: 1, kind, scenario: 3, seed }
 }
 
 #[test]
-fn links_keep_their_spelling() {
+fn links_round_trip_through_their_query_strings() {
     let two_kinds = Kinds::new([Kind::Append, Kind::Vote]).unwrap();
     for (query, link) in [
         ("?practice", Link::Menu),
         ("?practice=split-vote", Link::Lesson(Lesson::SplitVote)),
         ("?practice=vote,append", Link::Study(two_kinds)),
-        ("?practice=safe&problem=3-81723&generator=1", Link::Problem(id(Kind::Safe, 81_723))),
+        (
+            "?practice=safe&problem=3-81723&generator=1",
+            Link::Problem(problem_id(Kind::Safe, 81_723)),
+        ),
         (
             "?practice=mixed&set=7&count=20&generator=1",
             Link::Set(version_1_set(Kinds::MIXED, 20, 7)),
@@ -29,13 +33,25 @@ fn links_keep_their_spelling() {
         assert_eq!(link.to_query(), query);
         assert_eq!(Link::from_query(query), Some(Ok(link)));
     }
+}
+
+#[test]
+fn a_handwritten_link_defaults_to_8_problems_from_version_1() {
+    let two_kinds = Kinds::new([Kind::Append, Kind::Vote]).unwrap();
+
+    // The parameters are out of order, the comma is escaped, and `seed` is unrelated.
     let by_hand = Link::from_query("?seed=3&set=7&practice=vote%2Cappend");
+
     assert_eq!(by_hand, Some(Ok(Link::Set(version_1_set(two_kinds, 8, 7)))));
+}
+
+#[test]
+fn a_query_without_the_practice_parameter_is_not_a_practice_link() {
     assert_eq!(Link::from_query("?seed=3&count=0"), None);
 }
 
 #[test]
-fn a_damaged_link_says_what_is_wrong() {
+fn a_damaged_link_is_rejected_with_the_matching_error() {
     for (query, error) in [
         ("?practice=vot", Error::UnknownKind),
         ("?practice=vote,", Error::UnknownKind),
@@ -60,15 +76,30 @@ fn a_damaged_link_says_what_is_wrong() {
 }
 
 #[test]
-fn a_set_fits_into_a_homework_id() {
+fn a_homework_id_encodes_the_version_kinds_count_and_seed() {
+    // The kinds are a bit mask, in which 63 means all six.
     assert_eq!(set(Kinds::MIXED, 8, 7).to_slug().unwrap(), "practice-2-63-8-7");
+
     let older = version_1_set(Kinds::MIXED, 8, 7);
     assert_eq!(ProblemSet::from_slug("practice-1-63-8-7"), Some(Ok(older)));
+}
+
+#[test]
+fn the_longest_homework_id_is_a_valid_slug_and_round_trips() {
     let longest = set(Kinds::MIXED, MAX_HOMEWORK_COUNT, u64::MAX);
     let slug = longest.to_slug().unwrap();
+
     assert!(slug.len() <= 60 && slug.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-')));
     assert_eq!(ProblemSet::from_slug(&slug), Some(Ok(longest)));
+}
+
+#[test]
+fn an_id_without_the_practice_prefix_is_not_a_set() {
     assert_eq!(ProblemSet::from_slug("split-brain"), None);
+}
+
+#[test]
+fn a_damaged_homework_id_is_rejected_with_the_matching_error() {
     for (slug, error) in [
         ("practice-", Error::DamagedSlug),
         ("practice-1-63-8", Error::DamagedSlug),
@@ -84,45 +115,63 @@ fn a_set_fits_into_a_homework_id() {
 }
 
 #[test]
-fn progress_keeps_its_format_and_counts_a_problem_once() {
+fn progress_saves_only_the_first_result_for_each_problem() {
     let mut progress = Progress::default();
-    progress.record(id(Kind::Vote, 5), false);
-    progress.record(id(Kind::Vote, 5), true);
-    progress.record(id(Kind::Vote, 6), true);
+    progress.record(problem_id(Kind::Vote, 5), false);
+    progress.record(problem_id(Kind::Vote, 5), true);
+    progress.record(problem_id(Kind::Vote, 6), true);
+
+    // Browsers store this text, so its format must not change.
     let text = "kvorum-practice 1\n1 vote 1 3-5 wrong\n2 vote 1 3-6 right\n";
     assert_eq!(progress.to_text(), text);
-    assert_eq!(Progress::parse(text).as_ref(), Ok(&progress));
-    assert_eq!(progress.summary(Kind::Vote), "1 of 2 problems solved");
-    assert_eq!(progress.summary(Kind::Safe), "Not started");
+    assert_eq!(Progress::parse(text), Ok(progress));
 }
 
 #[test]
-fn two_tabs_keep_each_others_results() {
+fn the_progress_summary_counts_the_solved_problems_of_one_kind() {
+    let mut progress = Progress::default();
+    progress.record(problem_id(Kind::Vote, 5), false);
+    progress.record(problem_id(Kind::Vote, 6), true);
+
+    expect![""].assert_eq(&progress.summary(Kind::Vote));
+    expect![""].assert_eq(&progress.summary(Kind::Safe));
+}
+
+#[test]
+fn merging_the_progress_of_two_tabs_counts_each_result_once() {
+    // The tabs share one result, and then each adds its own.
     let mut first = Progress::default();
-    first.record(id(Kind::Vote, 1), true);
+    first.record(problem_id(Kind::Vote, 1), true);
     let mut second = first.clone();
-    first.record(id(Kind::Vote, 2), true);
-    second.record(id(Kind::Vote, 3), false);
+    first.record(problem_id(Kind::Vote, 2), true);
+    second.record(problem_id(Kind::Vote, 3), false);
+
+    // Merge in both directions. Repeating a merge must change nothing.
     let before = first.clone();
     first.merge(&second);
     first.merge(&second);
     second.merge(&before);
+
     assert_eq!(first, second);
     assert_eq!(first.tally(Kind::Vote), Tally { solved: 2, attempted: 3 });
 }
 
 #[test]
-fn progress_keeps_only_the_latest_results() {
+fn progress_keeps_only_the_latest_100_results_of_each_kind() {
     let mut progress = Progress::default();
     let mut early = Progress::default();
+
+    // Record 50 wrong answers and then 100 right ones. Large seeds make the lines long.
     for round in 0..150 {
         for kind in Kind::ALL {
-            progress.record(id(kind, u32::MAX - round), round >= 50);
+            progress.record(problem_id(kind, u32::MAX - round), round >= 50);
         }
         if round == 20 {
             early = progress.clone();
         }
     }
+
+    // Even merging an early copy doesn't bring the wrong answers back.
     progress.merge(&early);
     assert_eq!(progress.tally(Kind::Safe), Tally { solved: 100, attempted: 100 });
     assert!(progress.to_text().len() < MAX_PROGRESS_BYTES / 2);
@@ -130,10 +179,21 @@ fn progress_keeps_only_the_latest_results() {
 
 #[test]
 fn damaged_progress_loses_only_the_damaged_lines() {
+    // Only the first result is intact.
     let text = "kvorum-practice 1\n1 vote 1 3-5 right\nnonsense\n2 vote 1 x right\n3 vote 1 3-6 wr";
+
     assert_eq!(Progress::parse(text).unwrap().tally(Kind::Vote), Tally { solved: 1, attempted: 1 });
+}
+
+#[test]
+fn empty_text_parses_as_no_progress() {
     assert_eq!(Progress::parse(""), Ok(Progress::default()));
+}
+
+#[test]
+fn progress_that_is_too_large_or_in_an_unknown_format_is_rejected() {
     let huge = format!("kvorum-practice 1\n{}", "\n".repeat(MAX_PROGRESS_BYTES));
+
     for text in ["kvorum-practice 2\n", "{}", &huge] {
         assert_eq!(Progress::parse(text), Err(Error::UnreadableProgress));
     }
@@ -142,20 +202,23 @@ fn damaged_progress_loses_only_the_damaged_lines() {
 #[test]
 fn an_older_copy_does_not_bring_deleted_results_back() {
     let mut other_tab = Progress::default();
-    other_tab.record(id(Kind::Vote, 1), true);
+    other_tab.record(problem_id(Kind::Vote, 1), true);
+
+    // One tab deletes its results and solves a new problem, while the other keeps the old result.
     let mut cleared = other_tab.clone();
     cleared.clear();
-    cleared.record(id(Kind::Append, 1), true);
+    cleared.record(problem_id(Kind::Append, 1), true);
 
     let mut saved = Progress::parse(&cleared.to_text()).expect("readable progress");
     saved.merge(&other_tab);
     other_tab.merge(&saved);
+
     assert_eq!((&saved, &other_tab), (&cleared, &cleared));
     assert_eq!([Kind::Vote, Kind::Append].map(|kind| saved.tally(kind).attempted), [0, 1]);
 }
 
 #[test]
-fn links_from_version_1_open_the_problems_that_it_printed() {
+fn version_1_links_open_the_same_problems_as_in_release_0_6() {
     let printed = include_str!("../../../../tests/recorded/0.6.0/practice.jsonl");
     let Some(Ok(Link::Set(set))) = Link::from_query("?practice=mixed&set=7&count=6") else {
         panic!("the link doesn't open a set");
@@ -181,6 +244,7 @@ fn progress_from_version_1_is_kept_and_its_mistakes_are_reviewed() {
     assert_eq!(progress.to_text(), saved);
     assert_eq!(progress.tally(Kind::Vote), Tally { solved: 3, attempted: 4 });
 
+    // One session of version 2 problems reviews both mistakes.
     for id in remaining(Session::study(Kinds::MIXED, 1, &progress)) {
         assert_eq!(id.version, 2);
         progress.record(id, true);

@@ -11,21 +11,32 @@ fn a_set_starts_easy_and_covers_every_scenario_before_repeating_one() {
     for (kind, seed) in Kind::ALL.into_iter().flat_map(|kind| (0..20).map(move |seed| (kind, seed)))
     {
         let ids = set(kind, scenario_count(VERSION, kind), seed).problem_ids();
+
         assert!(ids[..2].iter().all(|id| id.scenario < easy_count(kind)));
         assert_eq!(ids.iter().map(|id| id.scenario).collect::<BTreeSet<_>>().len(), ids.len());
     }
+}
+
+#[test]
+fn a_mixed_set_takes_each_kind_in_turn() {
     let mixed = set(Kinds::MIXED, 6, 1).problem_ids();
+
     assert!(mixed.iter().map(|id| id.kind).eq(Kind::ALL));
 }
 
 #[test]
-fn a_set_rejects_an_absurd_count_or_an_unknown_version() {
+fn a_set_rejects_an_invalid_count_or_an_unknown_version() {
     for count in [0, MAX_COUNT + 1, u32::MAX] {
         assert_eq!(ProblemSet::new(Kinds::MIXED, count, 1), Err(Error::InvalidCount));
     }
     assert_eq!(ProblemSet::with_version(3, Kinds::MIXED, 8, 1), Err(Error::UnknownVersion(3)));
+}
+
+#[test]
+fn deserializing_a_set_validates_its_count_and_kinds() {
     let stored = serde_json::to_string(&set(Kinds::MIXED, 8, 1)).unwrap();
     assert_eq!(serde_json::from_str::<ProblemSet>(&stored).unwrap(), set(Kinds::MIXED, 8, 1));
+
     for (good, bad) in [("\"count\":8", "\"count\":0"), ("\"kinds\":63", "\"kinds\":0")] {
         assert!(serde_json::from_str::<ProblemSet>(&stored.replace(good, bad)).is_err());
     }
@@ -35,20 +46,28 @@ fn a_set_rejects_an_absurd_count_or_an_unknown_version() {
 fn each_student_gets_a_variant_that_depends_on_their_name() {
     let assigned = set(Kind::Append, 8, 7);
     let ada = assigned.variant_for("Ada Lovelace");
+
+    // Case and spacing don't matter, but the name and the assignment's seed do.
     assert_eq!(assigned.variant_for("  ada   LOVELACE "), ada);
     assert_ne!(assigned.variant_for("Alan Turing").problem_ids(), ada.problem_ids());
     assert_ne!(assigned.with_seed(8).variant_for("Ada Lovelace"), ada);
 }
 
 #[test]
-fn each_attempt_has_new_problems_except_in_version_1() {
+fn each_attempt_has_new_problems() {
     let assigned = set(Kinds::MIXED, 8, 7);
     let attempts = (0..20).map(|attempt| assigned.variant_for_attempt("Ada", attempt));
     let problems: BTreeSet<_> = attempts.flat_map(|variant| variant.problem_ids()).collect();
+
+    // No problem repeats in 20 attempts with 8 problems each.
     assert_eq!(problems.len(), 20 * 8);
     assert_ne!(assigned.variant_for_attempt("Ada", 5), assigned.variant_for_attempt("Ben", 5));
+}
 
+#[test]
+fn every_attempt_at_a_version_1_set_has_the_same_problems() {
     let older = version_1_set(Kinds::MIXED, 8, 7);
+
     assert_eq!(older.variant_for_attempt("Ada", 5), older.variant_for("Ada"));
 }
 
@@ -56,14 +75,24 @@ fn each_attempt_has_new_problems_except_in_version_1() {
 fn grading_counts_right_wrong_and_missing_answers() {
     let set = set(Kind::Possible, 5, 3);
     let problems: Vec<_> = set.problem_ids().into_iter().map(generate).collect();
-    // The two easy problems have opposite answers.
+
+    // The first two problems have opposite answers, so the same response is right and then wrong.
+    // The third response is incomplete, and the last two are missing.
     let first_key = Some(problems[0].key().clone());
     let responses = [first_key.clone(), first_key, Some(problems[2].initial_response()), None];
     let grade = set.grade(&responses).unwrap();
+
     assert_eq!(grade.results, [Some(true), Some(false), None, None, None]);
     assert_eq!((grade.correct(), grade.answered(), grade.total()), (1, 2, 5));
-    assert_eq!(set.grade(&vec![None; 6]), Err(Error::DamagedResponse));
-    assert_eq!(super::set(Kind::Vote, 5, 3).grade(&responses), Err(Error::DamagedResponse));
+}
+
+#[test]
+fn grading_rejects_too_many_responses_or_those_for_another_kind() {
+    let five_problems = set(Kind::Possible, 5, 3);
+    assert_eq!(five_problems.grade(&vec![None; 6]), Err(Error::DamagedResponse));
+
+    let response = generate(five_problems.problem_ids()[0]).key().clone();
+    assert_eq!(set(Kind::Vote, 5, 3).grade(&[Some(response)]), Err(Error::DamagedResponse));
 }
 
 #[test]
@@ -72,6 +101,8 @@ fn a_missed_idea_comes_back_as_a_new_problem() {
     let missed = session.current().unwrap();
     assert!(session.record(false));
     assert!(!session.record(true), "only the first answer counts");
+
+    // Solve all the remaining problems.
     let mut later = Vec::new();
     session.advance();
     while let Some(id) = session.current() {
@@ -79,6 +110,8 @@ fn a_missed_idea_comes_back_as_a_new_problem() {
         session.record(true);
         session.advance();
     }
+
+    // The idea returns after two other problems, which makes the session 9 problems long.
     assert!(later[2].has_same_idea(missed));
     assert_ne!(generate(later[2]).question(), generate(missed).question());
     assert_eq!((session.solved(), session.attempted(), session.total()), (8, 9, 9));
@@ -102,12 +135,16 @@ fn a_missed_idea_is_reviewed_exactly_once_after_asking_for_a_similar_problem() {
 #[test]
 fn a_session_ends_even_if_every_answer_is_wrong() {
     let study = Session::study(Kinds::MIXED, 1, &Progress::default());
+
+    // Reviews can at most double a study session's 8 problems, and a fixed set never grows.
     for (mut session, length) in [(study, 16), (Session::fixed(&set(Kinds::MIXED, 8, 1)), 8)] {
         for _ in 0..length {
             assert!(session.record(false));
             session.advance();
         }
         assert_eq!(session.current(), None);
+
+        // Asking for a similar problem doesn't reopen a finished session.
         session.try_similar();
         assert!(!session.record(true));
     }
@@ -116,14 +153,22 @@ fn a_session_ends_even_if_every_answer_is_wrong() {
 #[test]
 fn an_idea_that_was_missed_last_time_returns_until_it_is_solved() {
     let plain = Session::study(Kinds::MIXED, 1, &Progress::default());
+
+    // Miss an idea that the session wouldn't otherwise include.
     let usual = set(Kinds::MIXED, 8, 1).problem_ids();
     let mut others = set(Kind::Leader, 8, 2).problem_ids().into_iter();
     let missed = others.find(|id| usual.iter().all(|it| !it.has_same_idea(*id))).unwrap();
     let mut progress = Progress::default();
     progress.record(missed, false);
+
+    // The idea replaces the last of the 8 problems.
     let mut session = Session::study(Kinds::MIXED, 1, &progress);
-    (1..8).for_each(|_| session.advance());
+    for _ in 1..8 {
+        session.advance();
+    }
     assert!(session.current().unwrap().has_same_idea(missed));
+
+    // Once it's solved, the session is back to normal.
     progress.record(missed.similar(), true);
     assert_eq!(Session::study(Kinds::MIXED, 1, &progress), plain);
 }
@@ -133,12 +178,16 @@ fn a_worksheet_has_every_problem_and_then_the_answers() {
     let set = set(Kinds::MIXED, 12, 7);
     let worksheet = set.worksheet().unwrap();
     let (problems, key) = worksheet.split_once("# Answer key").unwrap();
+
     for (number, problem) in (1..).zip(set.problem_ids().into_iter().map(generate)) {
-        let (statement, answer) = (problem.statement(), feedback(&problem, problem.key()).answer);
+        // Each problem has a heading, a statement, and then a table.
+        let statement = problem.statement();
         let kind = problem.id().kind.title();
         let start =
             format!("## {number}. {kind}\n\n**{}** {}\n\n|", statement.lead, statement.situation);
         assert!(problems.contains(&start), "{start}");
+
+        let answer = feedback(&problem, problem.key()).answer;
         assert!(key.contains(&format!("\n{number}. **{answer}**")));
     }
 }

@@ -7,6 +7,7 @@ use crate::generate::scenario_count;
 use crate::syllabus::idea;
 use crate::{Kind, Lesson, ProblemId, Progress, Question, Response, Session, VERSION};
 
+/// A scenario's contrast is another scenario in which the same rule goes the other way.
 #[test]
 fn every_scenario_has_a_contrast_that_needs_no_later_lesson() {
     for kind in Kind::ALL {
@@ -16,6 +17,7 @@ fn every_scenario_has_a_contrast_that_needs_no_later_lesson() {
         for scenario in 0..count {
             let contrast = idea(kind, scenario).unwrap().contrast;
             assert!(contrast < count && contrast != scenario);
+
             for lesson in Lesson::ALL.iter().filter(|lesson| lesson.prepares_for(kind, scenario)) {
                 assert!(lesson.prepares_for(kind, contrast), "{kind:?} {scenario}");
             }
@@ -23,6 +25,7 @@ fn every_scenario_has_a_contrast_that_needs_no_later_lesson() {
     }
 }
 
+/// Otherwise, a student could repeat the answer that the feedback has just revealed.
 #[test]
 fn a_similar_problem_can_have_either_answer() {
     for kind in [Kind::Vote, Kind::Append, Kind::Possible] {
@@ -39,6 +42,7 @@ fn a_similar_problem_can_have_either_answer() {
                     other => panic!("{other:?} isn't a yes or a no"),
                 });
             }
+
             assert_eq!(answers.len(), 2, "{kind:?} {scenario}");
         }
     }
@@ -55,6 +59,8 @@ fn problems_after_the_first_election_can_be_solved_without_comparing_logs() {
             let problem = generate(id);
             let Question::Vote(question) = problem.question() else { panic!("{id:?}") };
             let Response::Vote(key) = problem.key() else { panic!("{id:?}") };
+
+            // The terms alone decide the vote.
             let is_new_term = question.request.term > question.node.current_term;
             assert_eq!(key.vote_granted, Some(is_new_term), "{id:?}");
         }
@@ -62,12 +68,23 @@ fn problems_after_the_first_election_can_be_solved_without_comparing_logs() {
 }
 
 #[test]
-fn every_lesson_exists_and_has_a_full_set() {
+fn every_lesson_has_a_file_with_its_id() {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../content/lessons");
+
     for lesson in Lesson::ALL {
         let text = std::fs::read_to_string(folder.join(format!("{}.kvorum", lesson.id()))).unwrap();
         assert!(text.lines().any(|line| line == format!("#id {}", lesson.id())), "{lesson:?}");
+    }
+}
+
+#[test]
+fn every_lesson_is_followed_by_8_problems() {
+    for lesson in Lesson::ALL {
         assert_eq!(Session::after_lesson(lesson, 1, &Progress::default()).total(), 8);
     }
+}
+
+#[test]
+fn a_lesson_without_practice_problems_is_not_found() {
     assert_eq!(Lesson::from_id("stale-read"), None);
 }

@@ -176,13 +176,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_sentence_is_read_back() {
-        for (kind, _, words) in SYMPTOMS {
-            for peer in [None, Some(NodeId(12)).filter(|_| words.ends_with(' '))] {
+    fn every_symptom_round_trips_through_its_phrase() {
+        for (kind, _, phrase) in SYMPTOMS {
+            // A phrase that ends with a space can be followed by a peer's name.
+            let named_peer = if phrase.ends_with(' ') { Some(NodeId(12)) } else { None };
+            for peer in [None, named_peer] {
                 let symptom = Symptom { kind, peer };
+
+                // The quoted log line mentions n3, which must not be mistaken for the peer.
                 assert_eq!(Symptom::parse(&format!("{symptom}: words: n3")), Some(symptom));
             }
         }
+    }
+
+    #[test]
+    fn an_ordinary_line_is_not_a_symptom() {
         assert_eq!(Symptom::parse("its name in the logs is a"), None);
     }
 }

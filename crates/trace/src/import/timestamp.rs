@@ -289,10 +289,11 @@ mod tests {
 
     use super::*;
 
+    /// 2024-04-05 15:08:49.602453 UTC, in microseconds since 1970.
     const AT: u64 = 1_712_329_729_602_453;
 
     #[test]
-    fn a_date_is_written_as_it_was_read() {
+    fn a_date_round_trips_through_parsing_and_formatting() {
         for text in [
             "2024-02-29 23:59:59.999",
             "2024-12-31 00:00:00.001",
@@ -304,16 +305,17 @@ mod tests {
     }
 
     #[test]
-    fn a_time_gets_the_nearest_day_and_year() {
-        let model = of_text("2025-01-01 00:00:05").unwrap();
-        for cut in ["23:59:58", "Dec 31 23:59:58"] {
-            let at = complete_date(of_text(cut).unwrap(), model);
-            assert_eq!(format_date(at / 1_000), "2024-12-31 23:59:58.000", "{cut}");
+    fn a_missing_day_or_year_is_chosen_to_be_closest_to_the_reference() {
+        let reference = of_text("2025-01-01 00:00:05").unwrap();
+
+        for partial in ["23:59:58", "Dec 31 23:59:58"] {
+            let at = complete_date(of_text(partial).unwrap(), reference);
+            assert_eq!(format_date(at / 1_000), "2024-12-31 23:59:58.000", "{partial}");
         }
     }
 
     #[test]
-    fn a_time_is_read_however_the_logger_writes_it() {
+    fn json_timestamps_are_parsed_in_any_unit_or_time_zone() {
         for ts in [
             json!(1_712_329_729.602_453),
             json!(1_712_329_729_602_453_u64),
@@ -324,10 +326,24 @@ mod tests {
         ] {
             assert_eq!(from_json(&ts), Some(AT), "{ts}");
         }
+
+        // Whole seconds have no fraction to keep.
         assert_eq!(from_json(&json!(1_712_329_729)), Some(AT / 1_000_000 * 1_000_000));
-        assert_eq!(from_json(&json!(1_000_000_000)), Some(1_000_000), "a second after its start");
+    }
+
+    #[test]
+    fn a_small_integer_counts_nanoseconds_since_the_program_started() {
+        assert_eq!(from_json(&json!(1_000_000_000)), Some(1_000_000));
+    }
+
+    #[test]
+    fn the_epoch_and_a_leap_day_are_parsed() {
         assert_eq!(from_json(&json!("1970-01-01T00:00:00Z")), Some(0));
         assert_eq!(from_json(&json!("2000-02-29T00:00:00Z")), Some(951_782_400_000_000));
+    }
+
+    #[test]
+    fn text_that_is_not_a_date_is_rejected() {
         assert_eq!(from_json(&json!("yesterday")), None);
     }
 }

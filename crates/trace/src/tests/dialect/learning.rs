@@ -1,13 +1,13 @@
-//! Messages with names that nobody has heard of are recognized by what they do, and never misread.
+//! Learning a program's message and field names from how the program uses them.
 
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 use test_support::sweep;
 
-use super::broken;
 use super::model::{Mistake, World};
-use super::storms::seeds;
+use super::storms::seed_count;
 use super::styles::{STYLES, Style};
+use crate::tests::{NO_VIOLATIONS, violated_properties};
 use crate::{Dialect, Interpreter, Kind, RaftMessage};
 
 /// Replaces all names of a program's messages by meaningless ones.
@@ -43,7 +43,7 @@ impl Disguise {
             "type" => Some((name.clone(), json!(self.name(value.as_str().expect("a type"))))),
             "msg_id" | "in_reply_to" => Some((name.clone(), value.clone())),
             "pre_vote" if !self.has_pre_votes => None,
-            // A client has written it.
+            // The operation comes from a client, so its own fields keep their names.
             "op" => Some((self.name(name), value.clone())),
             _ => Some((self.name(name), self.renamed(value))),
         };
@@ -55,7 +55,7 @@ impl Disguise {
     }
 }
 
-fn disguised(style: &'static Style, mistake: Option<Mistake>, seed: u64) -> World {
+fn world_with_random_names(style: &'static Style, mistake: Option<Mistake>, seed: u64) -> World {
     let mut world = World::new(style, mistake, seed);
     let (has_pre_votes, interpreter) = (style.has_pre_votes, Interpreter::new(Dialect::default()));
     world.watcher.disguise =
@@ -64,10 +64,10 @@ fn disguised(style: &'static Style, mistake: Option<Mistake>, seed: u64) -> Worl
 }
 
 /// Some styles show `prev_log_term` only under a second leader.
-fn learn_and_storm(world: &mut World) {
+fn alternate_healthy_and_faulty_periods(world: &mut World) {
     for steps in [60, 60, 60, 500] {
-        world.works(150);
-        world.storm(steps);
+        world.run_without_faults(150);
+        world.run_with_faults(steps);
     }
 }
 
@@ -80,97 +80,115 @@ fn plain_styles() -> impl Iterator<Item = &'static Style> {
 }
 
 #[test]
-fn unknown_names_claim_nothing_that_the_usual_ones_do_not() {
-    let runs = STYLES.iter().flat_map(|it| (0..seeds()).map(move |seed| (it, seed)));
+fn learned_names_never_contradict_the_original_names() {
+    let runs = STYLES.iter().flat_map(|style| (0..seed_count()).map(move |seed| (style, seed)));
     for (style, seed) in sweep::sample(3, runs) {
-        let mut world = disguised(style, None, seed);
-        // Half of the runs must be learned in the storm.
+        // Half of the runs skip the healthy period, so the names must be learned during faults.
+        let mut world = world_with_random_names(style, None, seed);
         if seed % 2 == 0 {
-            world.works(150);
+            world.run_without_faults(150);
         }
-        world.storm(500);
-        world.calm();
+        world.run_with_faults(500);
+        world.settle();
+
         let disguise = world.watcher.disguise.take().expect("it was set");
-        let learned = disguise.interpreter.learned_names();
-        let run = format!("{}, seed {seed}, {learned:?}", style.name);
-        assert_eq!(broken(&world.watcher.observation()), [""; 0], "{run}");
-        for (named, learned) in disguise.readings {
-            let context = format!("{run}: {}", named.json);
-            if learned.kind == Kind::Other || named.kind == Kind::Other {
-                assert!(
-                    learned.kind == Kind::Other || learned.kind == Kind::VoteResp && learned.reject,
-                    "{context}"
-                );
-                continue;
-            }
-            let facts = |it: &RaftMessage| (it.kind, it.reject, it.entries.clone(), it.commit);
-            assert_eq!(facts(&learned), facts(&named), "{context}");
-            // A pre-vote with the same `msg_id` hides the request of an answer, but only if
-            // pre-votes are recognized.
-            let knows_more = style.has_pre_votes && named.kind == Kind::AppResp && named.index == 0;
-            if knows_more {
-                assert!(learned.term >= named.term, "{context}");
-            } else {
-                assert_eq!(learned.term, named.term, "{context}");
-                assert!([0, named.index].contains(&learned.index), "{context}");
-            }
+        let learned_names = disguise.interpreter.learned_names();
+        let run = format!("{}, seed {seed}, {learned_names:?}", style.name);
+        assert_eq!(violated_properties(&world.watcher.observation()), NO_VIOLATIONS, "{run}");
+        for (named, learned) in &disguise.readings {
+            assert_claims_no_more(learned, named, style, &run);
         }
     }
 }
 
+/// Checks that the reading of a message under learned names claims nothing beyond its reading under
+/// the original names.
+fn assert_claims_no_more(learned: &RaftMessage, named: &RaftMessage, style: &Style, run: &str) {
+    let context = format!("{run}: {}", named.json);
+
+    // An unrecognized message claims nothing, and a denied vote is harmless.
+    if learned.kind == Kind::Other || named.kind == Kind::Other {
+        let is_denied_vote = learned.kind == Kind::VoteResp && learned.reject;
+        assert!(learned.kind == Kind::Other || is_denied_vote, "{context}");
+        return;
+    }
+
+    let facts = |it: &RaftMessage| (it.kind, it.reject, it.entries.clone(), it.commit);
+    assert_eq!(facts(learned), facts(named), "{context}");
+
+    // A pre-vote that reuses a `msg_id` hides which request a response belongs to. That only
+    // affects the original names, under which pre-votes are recognized.
+    let knows_more = style.has_pre_votes && named.kind == Kind::AppResp && named.index == 0;
+    if knows_more {
+        assert!(learned.term >= named.term, "{context}");
+    } else {
+        assert_eq!(learned.term, named.term, "{context}");
+        assert!([0, named.index].contains(&learned.index), "{context}");
+    }
+}
+
 #[test]
-fn all_four_messages_are_learned() {
-    let runs = plain_styles().flat_map(|it| (0..seeds()).map(move |seed| (it, seed)));
+fn all_four_message_types_are_learned_from_random_names() {
+    let runs = plain_styles().flat_map(|it| (0..seed_count()).map(move |seed| (it, seed)));
     for (style, seed) in sweep::sample(2, runs) {
-        let mut world = disguised(style, None, seed);
-        learn_and_storm(&mut world);
+        let mut world = world_with_random_names(style, None, seed);
+        alternate_healthy_and_faulty_periods(&mut world);
+
         let Disguise { interpreter, readings, .. } = world.watcher.disguise.expect("it was set");
-        let said = interpreter.learned_names().map(ToString::to_string).unwrap_or_default();
+        let summary = interpreter.learned_names().map(ToString::to_string).unwrap_or_default();
         for kind in [Kind::Vote, Kind::VoteResp, Kind::App, Kind::AppResp] {
-            let is_read = readings.iter().any(|(_, learned)| learned.kind == kind);
-            assert!(is_read, "{}, seed {seed}: no {kind:?}. {said}", style.name);
+            let is_recognized = readings.iter().any(|(_, learned)| learned.kind == kind);
+            assert!(is_recognized, "{}, seed {seed}: no {kind:?}. {summary}", style.name);
         }
+
+        // The names are random, so only the meanings in the summary can be checked.
         assert!(
-            said.contains("` as RequestVote, ") && said.contains("` as leader_commit"),
-            "{said}"
+            summary.contains("` as RequestVote, ") && summary.contains("` as leader_commit"),
+            "{summary}"
         );
     }
 }
 
 #[test]
-fn a_missing_rule_is_found_under_unknown_names() {
+fn a_program_that_breaks_a_voting_rule_is_caught_despite_random_names() {
     let mistakes =
         [(Mistake::ForgetsVote, "one-vote"), (Mistake::VotesForOldLogs, "leader-completeness")];
     let pairs = plain_styles().flat_map(|style| mistakes.map(|mistake| (style, mistake)));
+
     for (style, (mistake, property)) in sweep::sample(9, pairs) {
+        // The mistake causes a violation only in some runs, so try many seeds.
         let is_found = (0..60).any(|seed| {
-            let mut world = disguised(style, Some(mistake), seed);
-            learn_and_storm(&mut world);
-            broken(&world.watcher.observation()).contains(&property)
+            let mut world = world_with_random_names(style, Some(mistake), seed);
+            alternate_healthy_and_faulty_periods(&mut world);
+            violated_properties(&world.watcher.observation()).contains(&property)
         });
         assert!(is_found, "{}: {mistake:?}", style.name);
     }
 }
 
-/// Multi-Paxos asks with a ballot and then sends lists with it, but checks no term before them.
+/// Multi-Paxos resembles Raft, but its requests have no counterpart to `prevLogTerm`.
 #[test]
-fn another_protocol_with_ballots_and_lists_is_not_taken_for_raft() {
+fn multi_paxos_is_not_mistaken_for_raft() {
     let mut interpreter = Interpreter::new(Dialect::default());
-    let mut exchange = |request: Value, answer: Value| {
+    let mut assert_unrecognized = |request: Value, answer: Value| {
         for node in [2, 3] {
             assert_eq!(interpreter.understand(1, node, &request).kind, Kind::Other);
             assert_eq!(interpreter.understand(node, 1, &answer).kind, Kind::Other);
         }
     };
-    exchange(
+
+    // Phase 1 looks like an election.
+    assert_unrecognized(
         json!({ "type": "prepare", "ballot": 7 }),
         json!({ "type": "promise", "ballot": 7, "yes": true }),
     );
+
+    // Phase 2 looks like replication, with every other request as a heartbeat.
     for step in 0..200 {
         let (slot, is_idle) = (step / 2, step % 2 == 1);
         let values = if is_idle { json!([]) } else { json!([{ "ballot": 7, "value": step }]) };
         let (from, chosen) = (slot + i32::from(is_idle), slot + i32::from(is_idle));
-        exchange(
+        assert_unrecognized(
             json!({
                 "type": "accept",
                 "ballot": 7,
@@ -181,5 +199,6 @@ fn another_protocol_with_ballots_and_lists_is_not_taken_for_raft() {
             json!({ "type": "accepted", "ballot": 7, "yes": true, "slot": slot }),
         );
     }
+
     assert_eq!(interpreter.learned_names(), None);
 }

@@ -60,7 +60,7 @@ impl Node {
         index.checked_sub(1).map_or(Some(0), |place| Some(self.log.get(place)?.0))
     }
 
-    fn enters(&mut self, term: u64) {
+    fn observe_term(&mut self, term: u64) {
         if term > self.term {
             (self.term, self.vote, self.votes, self.leads) = (term, None, None, false);
         }
@@ -88,89 +88,94 @@ impl World {
         Self { style, mistake, rng, nodes, flights, watcher, understood: 0, sent: 0 }
     }
 
-    pub(crate) fn storm(&mut self, steps: usize) {
+    /// Takes random steps, which include restarts, elections, and lost or duplicated messages.
+    pub(crate) fn run_with_faults(&mut self, steps: usize) {
         for _ in 0..steps {
             let id = self.rng.range(1..=u64::from(NODES)) as u32;
             match self.rng.range(0..=99) {
-                0..4 => self.restarts(id),
-                4..10 => self.stands(id, self.style.has_pre_votes),
-                10..35 => self.writes(id),
-                _ => self.moves_a_message(),
+                0..4 => self.restart(id),
+                4..10 => self.start_election(id, self.style.has_pre_votes),
+                10..35 => self.write_if_leader(id),
+                _ => self.deliver_or_drop_random_message(),
             }
         }
     }
 
     /// Delivers everything in order, until one node leads and all have its log.
-    pub(crate) fn calm(&mut self) {
+    pub(crate) fn settle(&mut self) {
         for round in 0..60 {
             while !self.flights.is_empty() {
                 let (id, message) = self.flights.remove(0);
-                self.arrives(id, message);
+                self.receive(id, message);
             }
             match (1..=NODES).find(|id| self.nodes[*id as usize].leads) {
-                Some(leader) if round == 30 => self.writes(leader),
-                Some(leader) if round < 59 => self.replicates(leader),
+                Some(leader) if round == 30 => self.write_if_leader(leader),
+                Some(leader) if round < 59 => self.replicate(leader),
                 Some(_) => {}
-                None => self.stands(round % NODES + 1, self.style.has_pre_votes),
+                None => self.start_election(round % NODES + 1, self.style.has_pre_votes),
             }
         }
     }
 
     /// Clients write, and no node fails.
-    pub(crate) fn works(&mut self, steps: usize) {
-        self.calm();
+    pub(crate) fn run_without_faults(&mut self, steps: usize) {
+        self.settle();
         for _ in 0..steps {
             let leader = (1..=NODES).find(|id| self.nodes[*id as usize].leads).expect("a leader");
             match self.rng.range(0..=9) {
-                0 => self.writes(leader),
-                1 => self.replicates(leader),
+                0 => self.write_if_leader(leader),
+                1 => self.replicate(leader),
                 _ if self.flights.is_empty() => {}
                 _ => {
                     let (id, message) = self.flights.remove(0);
-                    self.arrives(id, message);
+                    self.receive(id, message);
                 }
             }
         }
     }
 
-    fn moves_a_message(&mut self) {
+    fn deliver_or_drop_random_message(&mut self) {
         let Some(last) = self.flights.len().checked_sub(1) else { return };
         let (id, message) = self.flights.remove(self.rng.range(0..=last as u64) as usize);
         match self.rng.range(0..=9) {
-            0 | 1 => return self.watcher.tell(TraceEventKind::Over { id, fate: Fate::Dropped }),
+            0 | 1 => return self.watcher.record(TraceEventKind::Over { id, fate: Fate::Dropped }),
             2 => {
                 let copy = self.watcher.events.len() as u64;
-                self.watcher.tell(TraceEventKind::Duplicated { id, copy, arrives_at: Time::ZERO });
+                self.watcher.record(TraceEventKind::Duplicated {
+                    id,
+                    copy,
+                    arrives_at: Time::ZERO,
+                });
                 self.flights.push((copy, message.clone()));
             }
             _ => {}
         }
-        self.arrives(id, message);
+        self.receive(id, message);
     }
 
-    fn restarts(&mut self, id: u32) {
+    fn restart(&mut self, id: u32) {
         let Node { term, log, vote, .. } = self.nodes[id as usize].clone();
         let vote = vote.filter(|_| self.mistake != Some(Mistake::ForgetsVote));
         self.nodes[id as usize] = Node { term, log, vote, ..Node::default() };
-        self.watcher.does(&format!("kill n{id}"));
-        self.watcher.does(&format!("restart n{id}"));
+        self.watcher.record_action(&format!("kill n{id}"));
+        self.watcher.record_action(&format!("restart n{id}"));
     }
 
     fn send(&mut self, message: Message) {
-        let (id, said) = self.watcher.sends(message.from, message.to, &self.style.write(&message));
+        let (id, said) = self.watcher.send(message.from, message.to, &self.style.write(&message));
         self.sent += 1;
         self.understood += usize::from(said.kind != Kind::Other);
         self.flights.push((id, message));
     }
 
-    fn asks(&mut self, from: u32, to: u32, term: u64, request: Request) {
+    fn send_request(&mut self, from: u32, to: u32, term: u64, request: Request) {
         let node = &mut self.nodes[from as usize];
         node.sent += 1;
         let msg_id = node.sent;
         self.send(Message { from, to, msg_id, term, request, answer: None });
     }
 
-    fn stands(&mut self, id: u32, is_pre: bool) {
+    fn start_election(&mut self, id: u32, is_pre: bool) {
         let asks_itself = self.style.asks_itself;
         let node = &mut self.nodes[id as usize];
         if node.leads {
@@ -178,25 +183,25 @@ impl World {
         }
         let (term, last) = (node.term + 1, node.log.len());
         if !is_pre {
-            node.enters(term);
+            node.observe_term(term);
             node.vote = (!asks_itself).then_some(id);
         }
         node.votes = Some((is_pre, (!asks_itself).then_some(id).into_iter().collect()));
         let request = Request::Vote { is_pre, last, last_term: node.term_at(last).unwrap_or(0) };
         for to in (1..=NODES).filter(|to| *to != id || asks_itself) {
-            self.asks(id, to, term, request.clone());
+            self.send_request(id, to, term, request.clone());
         }
     }
 
-    fn writes(&mut self, id: u32) {
+    fn write_if_leader(&mut self, id: u32) {
         let (value, node) = (self.sent as u64, &mut self.nodes[id as usize]);
         if node.leads {
             node.log.push((node.term, Some(value)));
-            self.replicates(id);
+            self.replicate(id);
         }
     }
 
-    fn replicates(&mut self, id: u32) {
+    fn replicate(&mut self, id: u32) {
         for to in (1..=NODES).filter(|to| *to != id) {
             let node = &self.nodes[id as usize];
             let prev = node.next[to as usize] - 1;
@@ -206,23 +211,23 @@ impl World {
             let quirk = node.log.last().filter(|_| prev == 0 && self.style.wraps_around);
             let prev_term = quirk.map(|entry| entry.0).or(node.term_at(prev)).unwrap_or(0);
             let request = Request::Append { prev, prev_term, entries, commit: node.commit };
-            self.asks(id, to, node.term, request);
+            self.send_request(id, to, node.term, request);
         }
     }
 
-    fn arrives(&mut self, id: u64, message: Message) {
-        self.watcher.tell(TraceEventKind::Over { id, fate: Fate::Arrived });
+    fn receive(&mut self, id: u64, message: Message) {
+        self.watcher.record(TraceEventKind::Over { id, fate: Fate::Arrived });
         match message.answer {
-            None => self.answers(message),
-            Some((agrees, _, term)) => self.on_answer(&message, agrees, term),
+            None => self.on_request(message),
+            Some((agrees, _, term)) => self.on_response(&message, agrees, term),
         }
     }
 
-    fn answers(&mut self, message: Message) {
+    fn on_request(&mut self, message: Message) {
         let node = &mut self.nodes[message.to as usize];
         let before = node.term;
         if !matches!(message.request, Request::Vote { is_pre: true, .. }) {
-            node.enters(message.term);
+            node.observe_term(message.term);
         }
         let agrees = match &message.request {
             _ if message.term < node.term => false,
@@ -252,10 +257,10 @@ impl World {
         self.send(Message { from: message.to, to: message.from, answer, ..message });
     }
 
-    fn on_answer(&mut self, message: &Message, agrees: bool, term: u64) {
+    fn on_response(&mut self, message: &Message, agrees: bool, term: u64) {
         let (id, peer) = (message.to, message.from as usize);
         let node = &mut self.nodes[id as usize];
-        node.enters(term);
+        node.observe_term(term);
         match (&message.request, &mut node.votes) {
             (Request::Vote { is_pre, .. }, Some((wants_pre, votes)))
                 if agrees
@@ -265,8 +270,8 @@ impl World {
                 votes.insert(message.from);
                 match (votes.len() > NODES as usize / 2, is_pre) {
                     (false, _) => {}
-                    (true, true) => self.stands(id, false),
-                    (true, false) => self.leads(id),
+                    (true, true) => self.start_election(id, false),
+                    (true, false) => self.become_leader(id),
                 }
             }
             (Request::Append { prev, entries, .. }, _)
@@ -287,12 +292,12 @@ impl World {
         }
     }
 
-    fn leads(&mut self, id: u32) {
+    fn become_leader(&mut self, id: u32) {
         let node = &mut self.nodes[id as usize];
         (node.leads, node.votes) = (true, None);
         node.log.extend(self.style.has_no_op.then_some((node.term, None)));
         node.next.fill(node.log.len() + 1);
         node.matched.fill(0);
-        self.replicates(id);
+        self.replicate(id);
     }
 }

@@ -1,121 +1,161 @@
 //! The capabilities of each kind of system, and that Kvorum claims nothing that it has not
 //! observed.
 
+use expect_test::expect;
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
 use kvorum_playground::view::{Part, RoleView};
 use kvorum_raft::NodeId;
 use kvorum_script::{Command, parse_command};
 
-use super::{Watcher, broken, told};
+use super::Watcher;
 use crate::format::{Fate, Health, Status, System, TraceAnswer};
+use crate::tests::{event_log, violated_properties};
 use crate::{Dialect, TraceEventKind};
 
-/// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or
-/// writable (w) endpoints.
-const SUPPORTED_LINES: [(&str, &str); 8] = [
-    ("get a; wait leader; expect leader n1", "eprw"),
-    ("set a 1; as c2 cas a 1 2", "ep w"),
-    ("get a from n1 stale", "e rw"),
-    ("delete a; transfer n2", "e  w"),
-    ("kill n1; wipe n1; restart n1; pause n1; cut n1 -> n2; partition n1 | n2; heal", "ep"),
-    ("drop m1; delay m1 5ms; deliver m1; expect holds", "ep"),
-    ("duplicate m1", "p"),
-    ("add n4; remove n1; wait agree", "e"),
-];
-
 #[test]
-fn each_system_refuses_what_it_cannot_do_in_its_own_words() {
-    let systems = [
-        ('e', System::Etcd),
-        ('p', System::Program),
-        ('r', System::Endpoints),
-        ('w', System::WritableEndpoints),
+fn each_system_accepts_only_the_commands_that_it_supports() {
+    use System::{Endpoints, Etcd, Program, WritableEndpoints};
+
+    let table: [(&str, &[System]); 9] = [
+        ("get a; wait leader; expect leader n1", &[Etcd, Program, Endpoints, WritableEndpoints]),
+        ("set a 1; as c2 cas a 1 2", &[Etcd, Program, WritableEndpoints]),
+        ("get a from n1 stale", &[Etcd, Endpoints, WritableEndpoints]),
+        ("delete a; transfer n2", &[Etcd, WritableEndpoints]),
+        (
+            "kill n1; wipe n1; restart n1; pause n1; cut n1 -> n2; partition n1 | n2; heal",
+            &[Etcd, Program],
+        ),
+        ("drop m1; delay m1 5ms; deliver m1; expect holds", &[Etcd, Program]),
+        ("duplicate m1", &[Program]),
+        ("add n4; remove n1; wait agree", &[Etcd]),
+        ("timeout n1; snapshot n1; chaos 5%", &[]),
     ];
-    for (letter, system) in systems {
-        let observation = Watcher::new(system, 3, Dialect::default()).observation();
-        for (lines, able) in
-            SUPPORTED_LINES.into_iter().chain([("timeout n1; snapshot n1; chaos 5%", "")])
-        {
+
+    for system in [Etcd, Program, Endpoints, WritableEndpoints] {
+        for (lines, supported_by) in table {
             for line in lines.split("; ") {
-                let command = parse_command(line).expect(line).expect("a command");
-                let why = system.check_command(&command).err().map(|why| why.to_string());
-                assert_eq!(why.is_none(), able.contains(letter), "{system:?}: {line}");
-                let why = why.unwrap_or_default();
-                assert!(letter != 'p' || !why.contains("etcd"), "{line}: {why}");
-                let needs_flag = letter == 'r' && able.contains('w') && !able.contains('r');
-                assert_eq!(why.contains("`--write`"), needs_flag, "{line}: {why}");
-                if let (Command::Act { action, .. }, false) = (&command, line.ends_with("stale")) {
-                    let is_offered = observation.permission().is_some_and(|it| it.allows(action));
-                    assert_eq!(is_offered, why.is_empty(), "{system:?}: {line}");
-                    assert!(System::Logs.check_action(action).is_err());
-                }
+                assert_support_matches(system, line, supported_by);
             }
         }
     }
 }
 
+/// Checks that `system` accepts and offers the command on `line` only if it's in `supported_by`.
+fn assert_support_matches(system: System, line: &str, supported_by: &[System]) {
+    let is_supported = supported_by.contains(&system);
+    let command = parse_command(line).expect(line).expect("a command");
+    let error = system.check_command(&command).err().map(|error| error.to_string());
+    assert_eq!(error.is_none(), is_supported, "{system:?}: {line}");
+
+    // The error never mentions etcd for a program, and suggests `--write` only if that would help.
+    let error = error.unwrap_or_default();
+    assert!(system != System::Program || !error.contains("etcd"), "{line}: {error}");
+    let needs_flag = system == System::Endpoints
+        && !is_supported
+        && supported_by.contains(&System::WritableEndpoints);
+    assert_eq!(error.contains("`--write`"), needs_flag, "{line}: {error}");
+
+    // The app disables actions by their first word, so it can't single out stale reads.
+    if let Command::Act { action, .. } = &command
+        && !line.ends_with("stale")
+    {
+        let observation = Watcher::new(system, 3, Dialect::default()).observation();
+        let is_offered = observation.permission().is_some_and(|it| it.allows(action));
+        assert_eq!(is_offered, is_supported, "{system:?}: {line}");
+        assert!(System::Logs.check_action(action).is_err());
+    }
+}
+
 #[test]
-fn a_program_that_is_no_raft_is_not_described_as_one() {
+fn a_program_that_does_not_use_raft_is_shown_without_raft_concepts() {
     let mut watcher = Watcher::of_program();
-    watcher.hears(r#"1 2 {"type": "gossip", "term": 4}"#);
-    ["wipe n1", "restart n1", "kill n2", "restart n2"].into_iter().for_each(|it| watcher.does(it));
+    watcher.deliver(r#"1 2 {"type": "gossip", "term": 4}"#);
+    for action in ["wipe n1", "restart n1", "kill n2", "restart n2"] {
+        watcher.record_action(action);
+    }
+
     let observation = watcher.observation();
     let view = observation.view();
     assert!(Part::ALL.into_iter().all(|part| !view.summary.parts.has(part)));
     assert!(view.nodes.iter().all(|it| it.role == Some(RoleView::Running) && !it.has(Part::Term)));
     assert!(view.summary.is_unjudged && observation.verdicts().is_empty());
-    let told = told(&observation);
-    assert!(["term", "vote", "log", "entr"].iter().all(|word| !told.contains(word)), "{told}");
+
+    let log = event_log(&observation);
+    assert!(["term", "vote", "log", "entr"].iter().all(|word| !log.contains(word)), "{log}");
 }
 
-#[test]
-fn a_program_that_saves_nothing_is_followed_after_its_restart_and_its_second_vote_is_found() {
-    let stands = |from| format!(r#"{from} 2 {{"type": "request_vote", "term": 1}}"#);
-    let grants = |to| format!(r#"2 {to} {{"type": "vote_granted", "term": 1}}"#);
-    for (fault, expected) in [("kill n2", &["one-vote"][..]), ("wipe n2", &[])] {
-        let mut watcher = Watcher::of_program();
-        watcher.hears(&[stands(1), stands(3), grants(1)].join("\n"));
-        watcher.hears(r#"2 1 {"type": "request_vote", "term": 5}"#);
-        watcher.does(fault);
-        watcher.does("restart n2");
-        watcher.hears(&grants(3));
-        let observation = watcher.observation();
-        let node = &observation.view().nodes[1];
-        assert_eq!((node.term, node.voted_for), (1, Some(NodeId(3))), "{fault}");
-        assert_eq!(broken(&observation), expected, "{fault}");
-        let leads = |from| format!(r#"{from} 2 {{"type": "append_entries", "term": 1}}"#);
-        watcher.hears(&[leads(1), leads(3)].join("\n"));
-        let sentence =
-            watcher.observation().view().summary.violation.expect("two leaders").sentence;
-        assert_eq!(sentence.contains("n2's disk was wiped"), expected.is_empty(), "{sentence}");
-    }
-}
-
-#[test]
-fn printed_lines_are_kept_by_node_and_leave_room_for_other_events() {
+/// n2 votes for n1 in term 1 and moves on to term 5. After `fault` and a restart, it has forgotten
+/// both, and votes for n3 in term 1.
+fn vote_twice_across(fault: &str) -> Watcher {
     let mut watcher = Watcher::of_program();
-    watcher.does("pause n3");
-    watcher.tell(TraceEventKind::Problem { node: 2, sentence: "line 1 is no JSON.".to_string() });
-    for line in 0..2_000 {
-        watcher.tell(TraceEventKind::Printed { node: 1, line: format!("line {line}") });
-        let (id, _) = watcher.sends(1, 3, &serde_json::Value::Null);
-        watcher.tell(TraceEventKind::Over { id, fate: Fate::Unreachable });
+    watcher.deliver(r#"1 2 {"type": "request_vote", "term": 1}"#);
+    watcher.deliver(r#"3 2 {"type": "request_vote", "term": 1}"#);
+    watcher.deliver(r#"2 1 {"type": "vote_granted", "term": 1}"#);
+    watcher.deliver(r#"2 1 {"type": "request_vote", "term": 5}"#);
+
+    watcher.record_action(fault);
+    watcher.record_action("restart n2");
+    watcher.deliver(r#"2 3 {"type": "vote_granted", "term": 1}"#);
+    watcher
+}
+
+#[test]
+fn a_second_vote_after_a_restart_is_a_violation_unless_the_disk_was_wiped() {
+    for (fault, expected) in [("kill n2", &["one-vote"][..]), ("wipe n2", &[])] {
+        let observation = vote_twice_across(fault).observation();
+
+        // The view follows n2 back to term 1.
+        let n2 = &observation.view().nodes[1];
+        assert_eq!((n2.term, n2.voted_for), (1, Some(NodeId(3))), "{fault}");
+        assert_eq!(violated_properties(&observation), expected, "{fault}");
     }
-    watcher.tell(TraceEventKind::Ended { node: 1, said: "exit status 1: NameError".to_string() });
+}
+
+#[test]
+fn a_violation_mentions_a_wiped_disk_only_after_a_wipe() {
+    // n2's two votes make both n1 and n3 the leader of term 1.
+    let violation_after = |fault: &str| {
+        let mut watcher = vote_twice_across(fault);
+        watcher.deliver(r#"1 2 {"type": "append_entries", "term": 1}"#);
+        watcher.deliver(r#"3 2 {"type": "append_entries", "term": 1}"#);
+        watcher.observation().view().summary.violation.expect("two leaders").sentence
+    };
+
+    expect![""].assert_eq(&violation_after("kill n2"));
+    expect![""].assert_eq(&violation_after("wipe n2"));
+}
+
+#[test]
+fn a_flood_of_printed_lines_does_not_displace_other_events() {
+    let mut watcher = Watcher::of_program();
+    watcher.record_action("pause n3");
+    watcher.record(TraceEventKind::Problem { node: 2, sentence: "line 1 is no JSON.".to_string() });
+
+    // n1 prints 2,000 lines, sends as many messages to the paused n3, and then exits.
+    for line in 0..2_000 {
+        watcher.record(TraceEventKind::Printed { node: 1, line: format!("line {line}") });
+        let (id, _) = watcher.send(1, 3, &serde_json::Value::Null);
+        watcher.record(TraceEventKind::Over { id, fate: Fate::Unreachable });
+    }
+    watcher.record(TraceEventKind::Ended { node: 1, said: "exit status 1: NameError".to_string() });
+
+    // The pause, the problem, and the exit are all still in the event log.
     let observation = watcher.observation();
-    let told = told(&observation);
-    assert!(told.contains("n2: line 1 is no JSON.") && told.contains("n1: line 1999"), "{told}");
+    let log = event_log(&observation);
+    assert!(log.contains("n2: line 1 is no JSON.") && log.contains("n1: line 1999"), "{log}");
     assert_eq!(observation.lines(0).filter(|line| line.is_news()).count(), 3);
+
+    // Each node keeps its own problems and its last 100 lines.
     let nodes = observation.view().nodes;
-    let process = |place: usize| nodes[place].process.clone().expect("it is real");
+    let process = |index: usize| nodes[index].process.clone().expect("it is real");
     assert_eq!((process(0).printed.len(), &*process(0).printed[99].1), (100, "line 1999"));
     assert_eq!((process(1).printed.len(), process(1).problems.len()), (0, 1));
     assert_eq!(nodes[0].failure.as_deref(), Some("exited: exit status 1: NameError"));
 }
 
 #[test]
-fn a_cluster_that_is_seen_through_its_api_is_shown_and_not_judged() {
+fn a_cluster_observed_through_its_api_is_shown_but_not_checked() {
     let mut watcher = Watcher::new(System::Endpoints, 3, Dialect::default());
     let status = |node, leader, commit_index| {
         TraceEventKind::Status(Status {
@@ -126,56 +166,83 @@ fn a_cluster_that_is_seen_through_its_api_is_shown_and_not_judged() {
             last_applied: 0,
         })
     };
-    // The new leader has not applied an entry of its own term yet, and a member has restarted.
-    [status(1, 1, 9), status(3, 1, 9), status(2, 2, 9), status(3, 2, 4)]
-        .into_iter()
-        .for_each(|what| watcher.tell(what));
+
+    // Term 2 seems to have two leaders, because n2 hasn't applied an entry from its own term yet.
+    // n3's commit index also drops, because it has restarted.
+    for report in [status(1, 1, 9), status(3, 1, 9), status(2, 2, 9), status(3, 2, 4)] {
+        watcher.record(report);
+    }
+
+    // n1 stops responding, and a client reads a value that was never seen being written.
     let problem = Some("it does not answer".to_string());
     let health = Health { node: 1, name: "infra0".to_string(), problem, ..Health::default() };
-    watcher.tell(TraceEventKind::Health(health));
+    watcher.record(TraceEventKind::Health(health));
     let action = "get old".to_string();
-    watcher.tell(TraceEventKind::Asked { request: 1, action, to: 2, arrives_at: Time::ZERO });
-    watcher.tell(TraceEventKind::Answered {
+    watcher.record(TraceEventKind::Asked { request: 1, action, to: 2, arrives_at: Time::ZERO });
+    watcher.record(TraceEventKind::Answered {
         request: 1,
         answer: TraceAnswer::Value(Some("data".to_string())),
     });
+
+    // None of that counts as a violation.
     let observation = watcher.observation();
     let view = observation.view();
     assert!(observation.verdicts().is_empty() && view.summary.violation.is_none());
     assert_eq!((view.summary.leader, view.summary.running), (Some(NodeId(2)), 2));
+
     let (silent, process) = (&view.nodes[0], view.nodes[0].process.clone().expect("it is real"));
     assert_eq!((silent.role, process.name.as_str()), (Some(RoleView::Unknown), "infra0"));
     assert!(!process.has_wire && view.committed.is_none());
-    assert!(told(&observation).contains("n1: it does not answer."));
-
-    let mut watcher = Watcher::new(System::Endpoints, 3, Dialect::default());
-    watcher.tell(status(3, 2, 4));
-    let summary = watcher.observation().view().summary;
-    assert_eq!((summary.leader, summary.term), (Some(NodeId(2)), 2), "only a follower is asked");
+    expect![""].assert_eq(&event_log(&observation));
 }
 
 #[test]
-fn a_new_leader_is_not_said_to_lead_the_term_of_its_last_applied_entry() {
+fn a_status_report_from_a_follower_is_enough_to_show_the_leader() {
     let mut watcher = Watcher::new(System::Endpoints, 3, Dialect::default());
+    let status = Status { node: 3, term: 2, leader: Some(2), commit_index: 4, last_applied: 0 };
+
+    watcher.record(TraceEventKind::Status(status));
+
+    let summary = watcher.observation().view().summary;
+    assert_eq!((summary.leader, summary.term), (Some(NodeId(2)), 2));
+}
+
+#[test]
+fn a_new_leader_is_announced_only_once_it_reports_its_new_term() {
+    let mut watcher = Watcher::new(System::Endpoints, 3, Dialect::default());
+
+    // n2 wins term 4, but at first it still reports term 2, the term of its last applied entry.
     for (node, term, leader) in [(1, 2, 1), (2, 2, 1), (2, 2, 2), (2, 4, 2)] {
         let status = Status { node, term, leader: Some(leader), commit_index: 9, last_applied: 9 };
-        watcher.tell(TraceEventKind::Status(status));
+        watcher.record(TraceEventKind::Status(status));
     }
-    let told = told(&watcher.observation());
-    let about_n2: Vec<_> = told.lines().filter(|line| line.contains("n2")).collect();
-    assert!(about_n2.len() == 1 && about_n2[0].contains("term 4"), "{told}");
+
+    let log = event_log(&watcher.observation());
+    let about_n2: Vec<_> = log.lines().filter(|line| line.contains("n2")).collect();
+    assert_eq!(about_n2.len(), 1, "{log}");
+    expect![""].assert_eq(about_n2[0]);
 }
 
 #[test]
-fn the_clients_of_an_etcd_are_judged_until_their_data_outgrows_the_judge() {
-    for (keys, is_judged) in [(3, true), (100, false)] {
+fn linearizability_is_checked_only_while_the_stored_data_is_small() {
+    // Each value takes 50 kB, so 100 keys exceed the limit of 4 MB, but 3 keys don't.
+    for (keys, is_checked) in [(3, true), (100, false)] {
         let mut watcher = Watcher::new(System::Etcd, 3, Dialect::default());
         for request in 0..100 {
             let action = format!("set k{} {}", request % keys, "x".repeat(50_000));
-            watcher.tell(TraceEventKind::Asked { request, action, to: 1, arrives_at: Time::ZERO });
-            watcher.tell(TraceEventKind::Answered { request, answer: TraceAnswer::Written });
+            watcher.record(TraceEventKind::Asked {
+                request,
+                action,
+                to: 1,
+                arrives_at: Time::ZERO,
+            });
+            watcher.record(TraceEventKind::Answered { request, answer: TraceAnswer::Written });
         }
+
         let verdicts = watcher.observation().verdicts();
-        assert_eq!(verdicts.iter().any(|verdict| verdict.property == "linearizability"), is_judged);
+        assert_eq!(
+            verdicts.iter().any(|verdict| verdict.property == "linearizability"),
+            is_checked
+        );
     }
 }

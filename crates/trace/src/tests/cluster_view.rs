@@ -1,0 +1,182 @@
+//! What the view and the event log show about an observed cluster.
+
+use expect_test::expect;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::RoleView;
+use kvorum_playground::{Playground, ViewSource};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Status::{Down, Running};
+
+use super::{
+    LEADER_KILLED, NO_VIOLATIONS, at, event_log, observe_live, observe_three_nodes, sent_messages,
+    violated_properties,
+};
+use crate::format::{self, Mail, Status, SystemInfo};
+use crate::{Entry, Kind, Observation, RaftMessage, Source, TraceEventKind, begin_twin};
+
+#[test]
+fn the_event_log_describes_a_real_failover() {
+    let log = event_log(&observe_live(LEADER_KILLED));
+
+    // The whole log is long, so compare only its milestones.
+    let keywords = ["killed", "becomes leader", "no-op", "is committed", "Saved"];
+    let milestones: Vec<_> =
+        log.lines().filter(|line| keywords.iter().any(|word| line.contains(*word))).collect();
+
+    expect![""].assert_eq(&milestones.join("\n"));
+}
+
+#[test]
+fn a_real_failover_ends_with_one_leader_and_identical_stores() {
+    let observation = observe_live(LEADER_KILLED);
+
+    let view = observation.view();
+    assert_eq!(view.summary.term, 3);
+    assert_eq!(view.nodes.iter().filter(|node| node.role == Some(RoleView::Leader)).count(), 1);
+    assert!(
+        view.nodes.iter().all(|node| *node.store == [("color".to_string(), "green".to_string())])
+    );
+    assert_eq!(violated_properties(&observation), NO_VIOLATIONS);
+}
+
+#[test]
+fn a_real_trace_fills_the_timeline_the_spacetime_diagram_and_the_history() {
+    let observation = observe_live(LEADER_KILLED);
+
+    assert!(observation.timeline().terms.len() >= 2);
+    assert!(!observation.spacetime().traces.is_empty());
+    assert_eq!(observation.operations().keys.len(), 1);
+}
+
+#[test]
+fn a_deposed_leader_stays_deposed_after_its_successor_exits() {
+    // n1 is the leader of term 1, and n3 is the leader of term 2 until its process exits.
+    let mut events = sent_messages("1 2 App 1 0/0 1:a 0; 3 2 App 2 1/1 2:b 0");
+    events.push(at(3, TraceEventKind::Ended { node: 3, said: String::new() }));
+
+    let view = observe_three_nodes(events).view();
+
+    assert_eq!((view.summary.leader, view.summary.term), (None, 2));
+    assert_eq!(view.nodes[0].role, Some(RoleView::OldLeader));
+}
+
+#[test]
+fn a_copy_on_a_learner_does_not_count_toward_the_majority() {
+    let arrives_at = Time::ZERO;
+    let mail =
+        |id, from, to, message| TraceEventKind::Sent(Mail { id, from, to, arrives_at, message });
+    let entries = vec![Entry::new(1, 1, "set color blue".to_string())];
+    let append = RaftMessage { kind: Kind::App, term: 1, entries, ..RaftMessage::default() };
+    let ack = RaftMessage { kind: Kind::AppResp, term: 1, index: 1, ..RaftMessage::default() };
+    let action = "set color blue".to_string();
+
+    // n1 replicates a write to the learner n4, which acknowledges it.
+    let observation = observe_three_nodes(vec![
+        at(1, TraceEventKind::Members { voters: vec![1, 2, 3], learners: vec![4] }),
+        at(2, TraceEventKind::Asked { request: 1, action, to: 1, arrives_at }),
+        at(3, mail(1, 1, 4, append)),
+        at(4, mail(2, 4, 1, ack)),
+        at(5, TraceEventKind::Over { id: 2, fate: format::Fate::Arrived }),
+    ]);
+
+    // The request's path labels that as an extra copy instead of a step toward a majority.
+    let view = observation.view();
+    let labels: Vec<_> = view.request_traces[0].hops.iter().map(|hop| hop.label.as_str()).collect();
+    assert!(labels.contains(&"1 more copy"), "{labels:?}");
+}
+
+/// A node can report a commit index before its response to the AppendEntries is observed.
+#[test]
+fn a_commit_index_past_the_known_log_extends_it_without_dropping_entries() {
+    let mut observation = observe_live(LEADER_KILLED);
+    let before = observation.view().nodes[1].clone();
+
+    // n2 reports that it has committed one more entry than it's known to have.
+    let term = before.term;
+    let (commit_index, last_applied) = (before.log_len + 1, before.log_len + 1);
+    let status =
+        Status { node: 2, term, leader: before.leader.map(|it| it.0), commit_index, last_applied };
+    observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
+
+    let after = observation.view().nodes[1].clone();
+    assert_eq!((after.log.len(), after.log_len), (before.log.len(), before.log_len + 1));
+}
+
+/// A leader that hears from no majority steps down, which only its status shows.
+#[test]
+fn a_leader_that_reports_no_leader_is_shown_as_having_stepped_down() {
+    let mut observation = observe_live(LEADER_KILLED);
+    let view = observation.view();
+    let (leader, term) = (view.summary.leader.unwrap(), view.summary.term);
+
+    // The leader reports the same term, but no leader.
+    let commit_index = view.nodes[0].commit_index;
+    let status =
+        Status { node: leader.0, term, leader: None, commit_index, last_applied: commit_index };
+    observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
+
+    assert_eq!(observation.view().summary.leader, None);
+    let log = event_log(&observation);
+    expect![""].assert_eq(log.lines().last().unwrap());
+}
+
+/// etcd 3.4 doesn't use pre-votes. The logs are unknown here, so the vote can't cite them.
+#[test]
+fn an_election_without_a_pre_vote_is_attributed_to_the_election_timer() {
+    let observation = observe_three_nodes(sent_messages("1 2 Vote 2; 2 1 VoteResp 2"));
+
+    expect![""].assert_eq(&event_log(&observation));
+}
+
+#[test]
+fn an_election_after_a_pre_vote_is_attributed_to_winning_it() {
+    let observation = observe_three_nodes(sent_messages("1 2 PreVote 2; 1 2 Vote 2"));
+
+    expect![""].assert_eq(&event_log(&observation));
+}
+
+#[test]
+fn a_leader_that_responds_in_a_later_term_is_described_as_stepping_down() {
+    let observation = observe_three_nodes(sent_messages("1 2 Heartbeat 2; 1 2 AppResp 3"));
+
+    expect![""].assert_eq(&event_log(&observation));
+}
+
+/// A twin is a simulated cluster that runs beside a real one.
+#[test]
+fn a_twin_copies_the_members_and_faults_of_the_real_cluster() {
+    let done =
+        |millis, action: &str| at(millis, TraceEventKind::Done { action: action.to_string() });
+    let members =
+        |voters: &[u32]| TraceEventKind::Members { voters: voters.to_vec(), learners: vec![5] };
+
+    // In the real cluster, n2 is removed, n3 is killed, and a link is cut. n5 is a learner.
+    let mut observation = Observation::new(Source::Live);
+    let events = vec![
+        at(
+            0,
+            TraceEventKind::Begun(SystemInfo {
+                election_timeout: Duration::from_secs(1),
+                heartbeat: Duration::from_millis(100),
+                ..SystemInfo::default()
+            }),
+        ),
+        at(0, members(&[1, 2, 3, 4])),
+        at(1, members(&[1, 3, 4])),
+        done(2, "kill n3"),
+        done(3, "cut n1 -> n4"),
+    ];
+    observation.hear(events);
+
+    let mut playground = Playground::new(3, 1);
+    begin_twin(&mut playground, &observation.view());
+
+    let view = playground.view();
+    let nodes: Vec<_> =
+        view.nodes.iter().map(|node| (node.id.0, node.status, node.is_learner)).collect();
+    assert_eq!(
+        nodes,
+        [(1, Running, false), (3, Down, false), (4, Running, false), (5, Running, true)]
+    );
+    assert_eq!(*view.cuts, [(NodeId(1), NodeId(4))]);
+}

@@ -1,0 +1,94 @@
+//! Recognizing and opening trace files.
+
+use expect_test::expect;
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Input, ViewSource};
+use kvorum_raft::NodeId;
+
+use super::{LEADER_KILLED, event_log};
+use crate::import::is_trace;
+use crate::{Observation, TraceError, read_raft_trace};
+
+/// A handwritten trace in the format of etcd's Raft library (`state_trace.go`). n1 wins n2's vote,
+/// becomes the leader, and sends an AppendEntries request 7 ms after the start.
+const ETCD_RAFT_TRACE: &str = r#"{"level":"debug","ts":1000000000,"msg":"trace","tag":"trace","event":{"name":"InitState","nid":"1","state":{"term":0,"vote":"0","commit":0},"role":"StateFollower","log":0,"conf":[["1","2"],[]]}}
+{"level":"debug","ts":1001000000,"msg":"trace","tag":"trace","event":{"name":"BecomeCandidate","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateCandidate","log":0,"conf":[["1","2"],[]]}}
+{"level":"debug","ts":1002000000,"msg":"trace","tag":"trace","event":{"name":"SendRequestVoteRequest","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateCandidate","log":0,"conf":[["1","2"],[]],"msg":{"type":"MsgVote","term":1,"from":"1","to":"2","entries":0,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0},"prop":{}}}
+{"level":"debug","ts":1003000000,"msg":"trace","tag":"trace","event":{"name":"ReceiveRequestVoteRequest","nid":"2","state":{"term":0,"vote":"0","commit":0},"role":"StateFollower","log":0,"conf":[["1","2"],[]],"msg":{"type":"MsgVote","term":1,"from":"1","to":"2","entries":0,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0}}}
+{"level":"debug","ts":1004000000,"msg":"trace","tag":"trace","event":{"name":"SendRequestVoteResponse","nid":"2","state":{"term":1,"vote":"1","commit":0},"role":"StateFollower","log":0,"conf":[["1","2"],[]],"msg":{"type":"MsgVoteResp","term":1,"from":"2","to":"1","entries":0,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0},"prop":{}}}
+{"level":"debug","ts":1005000000,"msg":"trace","tag":"trace","event":{"name":"ReceiveRequestVoteResponse","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateCandidate","log":0,"conf":[["1","2"],[]],"msg":{"type":"MsgVoteResp","term":1,"from":"2","to":"1","entries":0,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0}}}
+{"level":"debug","ts":1006000000,"msg":"trace","tag":"trace","event":{"name":"BecomeLeader","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateLeader","log":0,"conf":[["1","2"],[]]}}
+{"level":"debug","ts":1007000000,"msg":"trace","tag":"trace","event":{"name":"SendAppendEntriesRequest","nid":"1","state":{"term":1,"vote":"1","commit":0},"role":"StateLeader","log":1,"conf":[["1","2"],[]],"msg":{"type":"MsgApp","term":1,"from":"1","to":"2","entries":1,"logTerm":0,"index":0,"commit":0,"vote":"0","reject":false,"rejectHint":0},"prop":{"match":0,"next":1}}}
+"#;
+
+#[test]
+fn both_trace_formats_are_recognized_but_a_script_is_not() {
+    assert!(is_trace(ETCD_RAFT_TRACE));
+    assert!(is_trace(LEADER_KILLED));
+    assert!(!is_trace("cluster 3"));
+}
+
+#[test]
+fn an_etcd_raft_trace_shows_its_election() {
+    let mut observation = Observation::of_file(ETCD_RAFT_TRACE).unwrap();
+    observation.apply(Input::SeekEnd).unwrap();
+
+    let view = observation.view();
+    assert_eq!((view.summary.leader, view.summary.term, view.nodes.len()), (Some(NodeId(1)), 1, 2));
+    expect![""].assert_eq(&event_log(&observation));
+
+    let (_, in_flight) = observation.messages(10);
+    assert_eq!(in_flight, 1, "the AppendEntries hasn't arrived yet");
+}
+
+#[test]
+fn an_etcd_raft_trace_is_read_despite_spacing_key_order_or_a_preamble() {
+    let event_key_first = ETCD_RAFT_TRACE.lines().map(|line| {
+        let (head, event) = line.split_once(",\"event\":").unwrap();
+        let event = event.strip_suffix('}').unwrap();
+        format!("{{\"event\":{event},{}}}\n", &head[1..])
+    });
+    let variants = [
+        ETCD_RAFT_TRACE.replace("\":", "\": ").replace(",\"", ", \""),
+        event_key_first.collect(),
+        format!(
+            "2024/04/05 raft begins\n{{\"level\":\"info\",\"msg\":\"hello\"}}\n\n{ETCD_RAFT_TRACE}"
+        ),
+    ];
+
+    let count_and_end_time = |text: &str| {
+        let events = read_raft_trace(text).unwrap();
+        (events.len(), events.last().map(|event| event.at))
+    };
+
+    for variant in variants {
+        assert!(is_trace(&variant), "{variant}");
+        assert_eq!(count_and_end_time(&variant), count_and_end_time(ETCD_RAFT_TRACE), "{variant}");
+    }
+    assert_eq!(count_and_end_time(ETCD_RAFT_TRACE).1, Some(Time::from_micros(7_000)));
+}
+
+#[test]
+fn the_error_for_a_damaged_trace_has_the_line_number() {
+    // Removing a string's quotes makes its line invalid JSON.
+    let damaged = LEADER_KILLED.replacen("\"PreVoteResp\"", "PreVoteResp", 1);
+    let line = 1 + damaged.lines().position(|line| line.contains(":PreVoteResp")).unwrap();
+
+    let error = Observation::of_file(&damaged).unwrap_err();
+
+    assert!(matches!(error, TraceError::Line(number, _) if number == line), "{error}");
+    expect![""].assert_eq(&error.to_string());
+}
+
+#[test]
+fn a_truncated_trace_still_opens() {
+    let first_half = &LEADER_KILLED[..LEADER_KILLED.len() / 2];
+
+    assert!(Observation::of_file(first_half).is_ok());
+}
+
+#[test]
+fn a_file_without_valid_events_is_rejected() {
+    assert!(read_raft_trace(r#"{"event":{"name":"x"}}"#).is_err());
+    assert!(Observation::of_file("").is_err());
+}
