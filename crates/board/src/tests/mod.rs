@@ -91,19 +91,22 @@ fn assert_witnesses_are_valid(explanation: &Explanation) {
 
 #[test]
 fn an_impossible_board_reports_the_broken_rule_and_the_squares_involved() {
+    let mut reasons = Vec::new();
+
     // Each square is (node, index), counting from 1.
-    for (text, rule, squares) in [
-        ("1 1 3 2 2 / 1 1 / 1 1", "Terms never decrease", &[(1, 3), (1, 4)][..]),
-        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "both have entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
-        ("1 2 / 2 / 1", "at most one leader", &[(1, 2), (2, 1)]),
-        ("1 1 / 1 2 2 / 1 3", "term 3 couldn't have been elected", &[(3, 2), (1, 2), (2, 3)]),
-        ("1 / 2", "term 2 couldn't have been elected", &[(2, 1), (1, 1)]),
-        ("1 / 1 / 2 / 3 4 / 3 5", "later leaders couldn't", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
+    for (text, squares) in [
+        ("1 1 3 2 2 / 1 1 / 1 1", &[(1, 3), (1, 4)][..]),
+        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
+        ("1 2 / 2 / 1", &[(1, 2), (2, 1)]),
+        ("1 1 / 1 2 2 / 1 3", &[(3, 2), (1, 2), (2, 3)]),
+        ("1 / 2", &[(2, 1), (1, 1)]),
+        ("1 / 1 / 2 / 3 4 / 3 5", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
     ] {
-        let reason = explain(text).reason();
-        assert!(reason.contains(rule), "{text}: {reason}");
         assert_eq!(contradicting_squares(text), squares, "{text}");
+        reasons.push(format!("{text}: {}", explain(text).reason()));
     }
+
+    expect![""].assert_eq(&reasons.join("\n"));
 }
 
 #[test]
@@ -201,13 +204,8 @@ fn an_explanation_uses_the_boards_own_node_names_and_indexes() {
     assert_eq!(explanation.winners(), "(b) and (c).");
     assert_eq!(explanation.safety().0, "Entries 10 and 11.");
     assert_eq!(explanation.unsafe_entries()[0].label, "entry 12 of term 4");
-    assert!(
-        explanation
-            .story()
-            .unwrap()
-            .text
-            .contains("(c) is elected by (a) and (c). It writes entry 12.")
-    );
+    let story = explanation.story().unwrap().text;
+    assert!(story.contains("(c) is elected by (a) and (c). It writes entry 12."), "{story}");
 
     // The machine-readable results keep the default names and indexes.
     assert_eq!(
@@ -232,8 +230,8 @@ fn a_parse_error_uses_the_boards_own_node_names_and_indexes() {
 
 #[test]
 fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
-    assert!(explain("1 1 / 1 2").reason().contains("If these are only 2 of 3"));
-    assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("If these are only 3 of 5"));
+    expect![""].assert_eq(&explain("1 1 / 1 2").reason());
+    expect![""].assert_eq(&explain("1 1 / 1 2 2 / 1 3").reason());
 
     // These logs violate Log Matching, which more nodes can't fix.
     assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
@@ -241,7 +239,9 @@ fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
 
 #[test]
 fn an_impossible_board_suggests_that_its_first_row_may_be_indexes() {
-    assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("start it with `index:`"));
+    let reason = explain("1 2 3\n1 1 2\n1 1\n1").reason();
+
+    expect![""].assert_eq(&reason);
 }
 
 /// The fate of an unsafe entry. Both `node` and `index` count from 0.

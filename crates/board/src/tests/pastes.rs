@@ -1,5 +1,7 @@
 //! Texts as they come from slides, exams and spreadsheets. All are model-written.
 
+use expect_test::expect;
+
 use crate::{Board, Draft};
 
 /// Parses `text`, and returns either its logs on one line or the error message.
@@ -165,42 +167,72 @@ fn titles_and_comments_are_dropped_and_listed_as_ignored() {
     assert_eq!(draft.to_string(), "S1: 1 2\nS2: 1 leader");
 }
 
+/// The error for each of these texts, one per line.
+fn parse_errors(texts: &[&str]) -> String {
+    let errors = texts.iter().map(|text| Board::parse(text).expect_err(text).sentence);
+    errors.collect::<Vec<_>>().join("\n")
+}
+
 #[test]
-fn ambiguous_text_is_rejected_with_the_cause() {
-    for (text, cause) in [
-        ("index\tS1\tS2\n1\t1\t1\n2\t1\t2", "a column for each node"),
-        ("S1 S2 S3\n1 1 1\n2 2", "a column for each node"),
-        ("Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1", "extra columns"),
-        ("S1 T2 [1 1 2]\nS2 T2 [1 1]", "extra columns"),
-        ("S1: 1 1\n2\nS2: 1 1", "Row 2 has no name"),
-        ("S1: 1 1\nS2: 1 1\n\n7", "Row 3 has no name"),
-        ("S1, S2: 1 1 2\nS3: 1 1", "several nodes"),
-        ("S1: 1 1 2\nS3-S5: 1 1", "several nodes"),
-        ("[1 1 2] [1 1] [1]", "several lists"),
-        ("[{1 7} {2 8}]", "several lists"),
-        ("S1: (1,2) (2,3)\nS2: (1,2)", "several lists"),
-        ("S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1", "S1 has two rows"),
-        ("S1 1 1 2 commit=2\nS2 1", "`commit=2` is not a term"),
-        ("S1: 1.1 2\nS2: 1.1", "`1.1` is not a term"),
-        ("S1: 1.1 2.1\nS2: 1.1", "which number is the term"),
-        ("S1: 1.1 1.3\nS2: 1.1", "which number is the term"),
-        ("S1 1 1 2\nS2 - 1 2", "can't have gaps"),
-        ("A 1 - 2\nB 1 - 2", "can't have gaps"),
-        ("S1: 0 1 2\nS2: 0 1", "the term 0 placeholder"),
-        ("S1: [0 0 1]\nS2: [0 0]", "terms start at 1"),
-        (r"S1 & 1 & \dots & 2 \\ S2 & 1", r"`\dots` is not a term"),
-        (r"S1 & 1 \\ \mine{S2} & 1 \\ S3 & 1", r"`\mine` is not a term"),
-        (r"S1 & \multicolumn{2}{c}{1} \\ S2 & 1 & 1", r"`\multicolumn` is not a term"),
-        ("S1: 1/1 2/1\nS2: 1/1\nS3: 1/1", "`1/1` looks like one entry"),
-        ("1/1, 2/1\n1/1", "`1/1` looks like one entry"),
-        ("S1: 1/1 2/1 / S2: 1/1", "`1/1` looks like one entry"),
-        ("(1/T1) (2/T1); (1/T1)", "`1/T1` looks like one entry"),
-        ("| A | 1/x | 2/y |\n| B | 1/x | |", "`1/x` looks like one entry"),
-        ("S1: 1 1/2\nS2: 1", "`1/2` looks like one entry"),
-        ("S1: 1 ... 2\nS2: 1", "`...` is not a term"),
-    ] {
-        assert!(logs_or_error(text).contains(cause), "{text:?}: {}", logs_or_error(text));
-    }
+fn an_ambiguous_layout_of_rows_or_columns_is_rejected() {
+    let errors = parse_errors(&[
+        "index\tS1\tS2\n1\t1\t1\n2\t1\t2",
+        "S1 S2 S3\n1 1 1\n2 2",
+        "Server | currentTerm | Log\nS1 | 1 | 1 1\nS2 | 1 | 1",
+        "S1 T2 [1 1 2]\nS2 T2 [1 1]",
+        "S1: 1 1\n2\nS2: 1 1",
+        "S1: 1 1\nS2: 1 1\n\n7",
+        "S1, S2: 1 1 2\nS3: 1 1",
+        "S1: 1 1 2\nS3-S5: 1 1",
+        "[1 1 2] [1 1] [1]",
+        "[{1 7} {2 8}]",
+        "S1: (1,2) (2,3)\nS2: (1,2)",
+        "S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1",
+    ]);
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn a_cell_that_is_not_clearly_a_term_is_rejected() {
+    let errors = parse_errors(&[
+        "S1 1 1 2 commit=2\nS2 1",
+        "S1: 1.1 2\nS2: 1.1",
+        "S1: 1.1 2.1\nS2: 1.1",
+        "S1: 1.1 1.3\nS2: 1.1",
+        r"S1 & 1 & \dots & 2 \\ S2 & 1",
+        r"S1 & 1 \\ \mine{S2} & 1 \\ S3 & 1",
+        r"S1 & \multicolumn{2}{c}{1} \\ S2 & 1 & 1",
+        "S1: 1 ... 2\nS2: 1",
+    ]);
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn a_gap_or_an_ambiguous_term_0_is_rejected() {
+    let errors = parse_errors(&[
+        "S1 1 1 2\nS2 - 1 2",
+        "A 1 - 2\nB 1 - 2",
+        "S1: 0 1 2\nS2: 0 1",
+        "S1: [0 0 1]\nS2: [0 0]",
+    ]);
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn a_slash_that_could_be_part_of_an_entry_is_rejected() {
+    let errors = parse_errors(&[
+        "S1: 1/1 2/1\nS2: 1/1\nS3: 1/1",
+        "1/1, 2/1\n1/1",
+        "S1: 1/1 2/1 / S2: 1/1",
+        "(1/T1) (2/T1); (1/T1)",
+        "| A | 1/x | 2/y |\n| B | 1/x | |",
+        "S1: 1 1/2\nS2: 1",
+    ]);
+
+    expect![""].assert_eq(&errors);
 }
 
 #[test]

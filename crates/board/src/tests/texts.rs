@@ -1,5 +1,6 @@
 //! Parsing and editing logs that were typed by hand.
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 
 use super::random_below;
@@ -45,33 +46,41 @@ fn a_node_can_be_marked_as_down_in_several_ways() {
 #[test]
 fn a_parse_error_reports_its_square_and_cause() {
     let (ten_nodes, long_log) = ("1 /".repeat(10), "1 ".repeat(21));
+    let mut sentences = Vec::new();
 
-    for (text, node, index, sentence) in [
-        ("1 2 / 1 x 2", 1, 1, "n2, entry 2: `x` is not a term"),
-        ("abc", 0, 0, "`abc` is not a term"),
-        ("1 -2", 0, 1, "`-2` is not a term"),
-        ("0 1 / 1", 0, 0, "terms start at 1"),
-        ("1 - 2", 0, 1, "can't have gaps"),
-        ("1 / 1,,2", 1, 1, "can't have gaps"),
-        ("S1\t1\t\t2\nS2\t1", 0, 1, "can't have gaps"),
-        ("567 / 58", 0, 0, "If you meant `5 6 7`"),
-        (&ten_nodes, 9, 0, "You entered 10 nodes"),
-        (&long_log, 0, 20, "at most 20 entries"),
+    // Nodes and indexes count from 0.
+    for (text, node, index) in [
+        ("1 2 / 1 x 2", 1, 1),
+        ("abc", 0, 0),
+        ("1 -2", 0, 1),
+        ("0 1 / 1", 0, 0),
+        ("1 - 2", 0, 1),
+        ("1 / 1,,2", 1, 1),
+        ("S1\t1\t\t2\nS2\t1", 0, 1),
+        ("567 / 58", 0, 0),
+        (&ten_nodes, 9, 0),
+        (&long_log, 0, 20),
     ] {
         let mistake = Board::parse(text).unwrap_err();
         assert_eq!(mistake.square, Some(Square { node, index }), "{text}");
-        assert!(mistake.sentence.contains(sentence), "{text}: {mistake}");
+        sentences.push(mistake.sentence);
     }
+
+    expect![""].assert_eq(&sentences.join("\n"));
 }
 
 #[test]
 fn blank_input_is_rejected_with_an_example() {
-    assert!(Board::parse(" \n").unwrap_err().sentence.contains("such as"));
+    let mistake = Board::parse(" \n").unwrap_err();
+
+    expect![""].assert_eq(&mistake.sentence);
 }
 
 #[test]
 fn oversized_input_is_rejected() {
-    assert!(Board::parse(&"1 ".repeat(100_000)).unwrap_err().sentence.contains("too long"));
+    let mistake = Board::parse(&"1 ".repeat(100_000)).unwrap_err();
+
+    expect![""].assert_eq(&mistake.sentence);
 }
 
 #[test]

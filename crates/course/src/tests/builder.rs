@@ -149,7 +149,7 @@ fn a_goal_that_the_solution_does_not_meet_is_rejected() {
 fn the_error_for_a_misspelled_goal_quotes_its_line() {
     let error = error_with_goal("n2 leeds").to_string();
 
-    assert!(error.starts_with("`#goal It :: now n2 leeds` can't be read: expected"), "{error}");
+    expect![""].assert_eq(&error);
 }
 
 #[test]

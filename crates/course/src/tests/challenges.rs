@@ -210,8 +210,12 @@ fn the_shortest_solution_is_kept_until_the_challenge_changes() {
 
 #[test]
 fn corrupt_stored_solutions_are_rejected() {
+    // Store solutions to two challenges, so that one stays intact when the other is corrupted.
+    let challenge = transfer_challenge();
+    let other = Rc::new(Challenge::parse(&challenge.text.replace("#id t", "#id u")).unwrap());
     let mut solutions = Solutions::default();
-    solve(&mut solutions, &transfer_challenge(), &["transfer n3", "transfer n2"], 0);
+    solve(&mut solutions, &other, &["transfer n3", "transfer n2"], 0);
+    solve(&mut solutions, &challenge, &["transfer n3", "transfer n2"], 0);
 
     // Invalid JSON, an unknown version, and an invalid challenge ID.
     for (from, to) in [("{", "["), (":1,", ":7,"), ("\"t\"", "\"T\"")] {

@@ -1,5 +1,7 @@
 //! Parsing lesson files, and the requirements for the built-in ones.
 
+use expect_test::expect;
+
 use super::{HEAD, counterexample_stories};
 use crate::{ACTS, CourseError, Feedback, LESSONS, Lesson};
 
@@ -59,10 +61,10 @@ fn a_lesson_needs_a_cluster_and_a_step() {
 #[test]
 fn a_misspelled_command_or_directive_is_reported_with_its_position() {
     let command_error = parse_error("cluster 3\n#: a\n\nkil n1\n");
-    assert!(command_error.starts_with("line 8, column 1: expected"));
+    expect![""].assert_eq(&command_error);
 
     let directive_error = parse_error("cluster 3\n#: a\n#sugest b\n");
-    assert!(directive_error.starts_with("line 7, column 1: expected a lesson directive"));
+    expect![""].assert_eq(&directive_error);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The `#show` directive, and the guess that replaces it in older lessons.
 
+use expect_test::expect;
 use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
 use kvorum_raft::{MessageKind, NodeId};
 
@@ -105,29 +106,23 @@ fn subjects_survive_editing_and_sharing() {
 
 #[test]
 fn a_malformed_show_directive_is_reported_with_its_column() {
-    let index = "expected a log index such as 2, or a range such as 2-4";
+    let arguments = [
+        "",
+        "n1,",
+        "n1, leese",
+        "AppendEntry",
+        "n1 client",
+        "entry 0",
+        "entries 3-2",
+        "entry 2 of 3",
+        "entry 2 on é",
+        "PreVote from",
+        "PreVote, PreVote",
+    ];
 
-    // Each row has the directive's argument, and the start and end of the error.
-    for (show, start, end) in [
-        ("", "column 6: expected a node, `entry`", "but reached the end of the line"),
-        ("n1,", "column 10: expected a node, `entry`", "but reached the end of the line"),
-        ("n1, leese", "column 11: expected a node, `entry`", "did you mean `lease`?"),
-        ("AppendEntry", "column 7: expected a node, `entry`", "did you mean `AppendEntries`?"),
-        ("n1 client", "column 10: expected a comma or the end of the line", "`client`"),
-        ("entry 0", &format!("column 13: {index}"), "`0`"),
-        ("entries 3-2", &format!("column 15: {index}"), "`3-2`"),
-        ("entry 2 of 3", "column 18: expected `term`", "`3`"),
-        ("entry 2 on é", "column 18: expected a node such as n1", "`é`"),
-        (
-            "PreVote from",
-            "column 19: expected a node such as n1",
-            "but reached the end of the line",
-        ),
-        ("PreVote, PreVote", "column 16: expected at most one kind of message", "`PreVote`"),
-    ] {
-        let error = error(format!("#: A\n#show {show}").trim_end());
-        assert!(error.starts_with(&format!("line 7, {start}")) && error.ends_with(end), "{error}");
-    }
+    let errors = arguments.map(|argument| error(format!("#: A\n#show {argument}").trim_end()));
+
+    expect![""].assert_eq(&errors.join("\n"));
 }
 
 #[test]

@@ -122,11 +122,11 @@ fn recording_from_a_step_keeps_the_earlier_steps() {
 
     let rerecorded = recorder.finish(&playground).unwrap();
     assert_eq!((&rerecorded.steps[..2], rerecorded.steps.len()), (&walkthrough.steps[..2], 3));
-    assert!(rerecorded.steps[2].caption.contains("Oslo"), "{rerecorded}");
+    expect![""].assert_eq(&rerecorded.steps[2].caption);
 
     // The recording can't be finished after seeking to before its start.
     playground.apply(Input::Seek(Time::ZERO)).unwrap();
-    assert!(recorder.finish(&playground).unwrap_err().contains("gone back"));
+    expect![""].assert_eq(&recorder.finish(&playground).unwrap_err());
 }
 
 #[test]
@@ -171,11 +171,8 @@ fn a_recording_can_be_resumed_only_in_its_own_run() {
     }
 
     // A run with another seed is rejected.
-    assert!(
-        WalkthroughRecorder::resume(walkthrough, 2, &record_lecture(3).1)
-            .unwrap_err()
-            .contains("gone")
-    );
+    let (_, other_run) = record_lecture(3);
+    expect![""].assert_eq(&WalkthroughRecorder::resume(walkthrough, 2, &other_run).unwrap_err());
 }
 
 #[test]
@@ -273,10 +270,9 @@ fn a_walkthrough_is_limited_to_200_steps_and_10_minutes() {
         .unwrap();
     assert_eq!(steps[199].span.1, Time::from_micros(20_000_000));
 
-    for text in [source(201, "100ms"), source(11, "1m")] {
-        let error = Lesson::parse(&text).unwrap_err().to_string();
-        assert!(error.contains("200 steps, 64 kB, and 10 minutes of waiting"), "{error}");
-    }
+    let errors = [source(201, "100ms"), source(11, "1m")]
+        .map(|text| Lesson::parse(&text).unwrap_err().to_string());
+    expect![""].assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -310,9 +306,7 @@ fn version_1_storage_can_be_read_and_updated() {
 fn a_link_yields_its_walkthrough_unless_it_is_truncated_or_of_another_kind() {
     let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
     assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
-    assert!(
-        walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err().contains("damaged")
-    );
+    expect![""].assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
     assert_eq!(walkthrough_from_link("#run=1.AAAA"), None);
 }
 

@@ -1,5 +1,7 @@
 //! Finding the assignment's HTML file among the submissions.
 
+use expect_test::expect;
+
 use crate::tests::HEAD;
 use crate::{Assignment, Handouts, NoAnswer, Part, Submissions};
 
@@ -42,14 +44,14 @@ fn the_teachers_assignment_is_chosen_over_one_that_a_student_uploaded() {
 fn no_assignment_is_chosen_if_the_files_differ_or_run_a_program() {
     let (own, other) = (assignment("cluster 3 seed 1"), assignment("cluster 5 seed 1"));
     let program = assignment("cluster 3 seed 1\nprogram example paxos");
+    let mut reasons = Vec::new();
 
-    for (files, why) in [
-        (&[("a.html", &own), ("b.html", &other)][..], "different assignments"),
-        (&[("a.html", &program)], "runs a program"),
-    ] {
+    for files in [&[("a.html", &own), ("b.html", &other)][..], &[("a.html", &program)]] {
         let (chosen, class) = choose_assignment(files);
 
         assert_eq!((chosen, class.skipped.len()), (None, files.len()));
-        assert!(class.skipped[0].1.contains(why), "{:?}", class.skipped);
+        reasons.push(class.skipped[0].1.clone());
     }
+
+    expect![""].assert_eq(&reasons.join("\n"));
 }

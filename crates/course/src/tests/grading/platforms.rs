@@ -1,5 +1,7 @@
 //! Identifying the student behind each submission in a download from a learning platform.
 
+use expect_test::expect;
+
 use super::submissions::{class_from_files, grade, solution_link, zip_archive};
 use crate::{
     Assignment, CHALLENGES, CsvStyle, Gradebook, Part, PointValues, Slug, SubmissionGrader,
@@ -210,7 +212,8 @@ fn a_forms_uploads_are_requested_and_then_matched_to_their_rows() {
     // With only the table, the teacher is asked to download Ada's file.
     let alone = class_with_links(&[("t.csv", table)]);
     let rows = grade(&alone, &mut SubmissionGrader::default());
-    assert!(alone.has_uploads() && rows[0].reason().contains("download"), "{rows:?}");
+    assert!(alone.has_uploads());
+    expect![""].assert_eq(&rows[0].reason());
     assert_eq!(rows[1].reason(), "nothing was handed in");
 
     // Once the file is added, it counts for her row.
@@ -226,7 +229,7 @@ fn file_urls_cause_a_warning_only_in_the_link_column() {
         "Name,Link\nAda,LINK_1\nBo,https://drive.example.org/open?id=2\n",
     )]);
 
-    assert!(mixed.doubts[0].1.starts_with("the column “Link” contains file URLs"));
+    expect![""].assert_eq(&mixed.doubts[0].1);
 
     assert_eq!(
         class_with_links(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts,
@@ -371,14 +374,11 @@ fn gradescope_output_explains_why_a_submission_is_unreadable() {
         .to_string()
     };
 
-    for (file, why) in [
-        (("a.txt", &expand_links("LINK_1")[..80]), "a.txt: this link is damaged"),
-        (("a.png", PICTURE), "a.png: this file isn't text"),
-        (("a.zip", "PK\u{3}\u{4}cut"), "a.zip: this archive is damaged"),
-    ] {
-        let output = output(file);
-        assert!(output.contains(why) && !output.contains("nothing"), "{output}");
-    }
+    let truncated_link = &expand_links("LINK_1")[..80];
+    let files = [("a.txt", truncated_link), ("a.png", PICTURE), ("a.zip", "PK\u{3}\u{4}cut")];
+    let outputs = files.map(output).join("\n");
+    expect![""].assert_eq(&outputs);
+    assert!(!outputs.contains("nothing"), "{outputs}");
 
     // An unassigned challenge or a system file counts as no submission.
     assert_eq!(

@@ -1,5 +1,6 @@
 //! What the gradebook reports about attempts, answers, points, and late work.
 
+use expect_test::expect;
 use kvorum_practice::{Misconception, Problem, Response};
 
 use super::{grade_links, gradebook_of, link_to, practice_submission, set};
@@ -39,7 +40,7 @@ fn changing_an_answer_causes_a_warning_but_continuing_doesnt() {
 
     // Correcting the third answer changes one.
     let changed = warnings(practice_submission(&set(), "ADA", 3, 0));
-    assert!(changed[0].contains("b.txt: the first answers differ from those in a.txt"));
+    expect![""].assert_eq(&changed[0]);
 }
 
 #[test]

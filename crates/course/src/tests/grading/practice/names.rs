@@ -1,5 +1,6 @@
 //! Students keep their points however their name is spelled, but can't use someone else's.
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use test_support::sweep;
 use unicode_normalization::UnicodeNormalization;
@@ -113,7 +114,7 @@ fn a_name_in_another_script_counts_with_a_warning() {
     let gradebook = gradebook_of(&[(&moodle_file("王明", 1), &link)]);
 
     assert_eq!(gradebook.records[0].points.to_string(), "0.25");
-    assert!(gradebook.warnings()[0].contains("“Wang Ming” couldn't be verified"));
+    expect![""].assert_eq(&gradebook.warnings()[0]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Practice submissions that were damaged, edited, or copied.
 
+use expect_test::expect;
 use kvorum_playground::formats::packed::{pack, unpack};
 use kvorum_practice::{Kind, Kinds};
 use serde_json::{Value, json};
@@ -34,9 +35,11 @@ fn grade_rejected_link(link: String) -> GradedSubmission {
     rows.remove(0)
 }
 
-fn assert_flagged(link: String, reason: &str) {
+/// Checks that the link is rejected and flagged, and returns the reason.
+fn flag_reason(link: String) -> String {
     let row = grade_rejected_link(link);
-    assert!(row.is_flagged() && row.reason().contains(reason), "{row:?}");
+    assert!(row.is_flagged(), "{row:?}");
+    row.reason()
 }
 
 /// The ID of [`set`] after a number in it has been replaced.
@@ -56,15 +59,20 @@ fn a_claimed_score_is_ignored() {
 
 #[test]
 fn a_variant_that_doesnt_belong_to_the_name_is_flagged() {
-    assert_flagged(edited_link(|head| head["name"] = json!("Bo")), "different variant");
-    assert_flagged(edited_link(|head| head["practice"]["seed"] = json!(7)), "different variant");
-    assert_flagged(link_to(&practice_submission(&set(), " ", 8, 0)), "doesn't include a name");
+    let renamed = edited_link(|head| head["name"] = json!("Bo"));
+    let reseeded = edited_link(|head| head["practice"]["seed"] = json!(7));
+    let unnamed = link_to(&practice_submission(&set(), " ", 8, 0));
+
+    expect![""].assert_eq(&flag_reason(renamed));
+    expect![""].assert_eq(&flag_reason(reseeded));
+    expect![""].assert_eq(&flag_reason(unnamed));
 }
 
 #[test]
 fn a_set_that_wasnt_assigned_is_flagged() {
     let kinds = set().problems().kinds();
     let others = [(kinds, 1, "Week 3"), (Kind::Vote.into(), 8, "Week 3"), (kinds, 8, "Week 2")];
+    let mut reasons = Vec::new();
 
     // Each set differs from the assigned one in its size, kinds, or title.
     for (kinds, count, title) in others {
@@ -74,13 +82,15 @@ fn a_set_that_wasnt_assigned_is_flagged() {
             1,
             0,
         ));
-        assert_flagged(link.clone(), "isn't the practice set that was assigned");
+        reasons.push(flag_reason(link.clone()));
 
         // Without an assignment, any set is graded.
         let without_assignment =
             grade(&class_from_text("a.txt", &link), &mut SubmissionGrader::default());
         assert_eq!(correct_count(&without_assignment[0]), Some(1));
     }
+
+    expect![""].assert_eq(&reasons.join("\n"));
 }
 
 #[test]
@@ -90,27 +100,21 @@ fn an_unknown_version_or_too_many_problems_is_rejected_with_a_reason() {
         (set_id_replacing("practice-2-", "practice-3-"), set_id_replacing("-8-", "-4000000-"));
 
     // A submission with such an ID is flagged.
-    assert_flagged(edited_link(|head| head["challenge"] = json!(newer)), "needs version 3");
-    assert_flagged(
+    let links = [
+        edited_link(|head| head["challenge"] = json!(newer)),
         edited_link(|head| head["practice"] = json!({ "generator": 9 })),
-        "needs version 9",
-    );
-    assert_flagged(
         edited_link(|head| head["challenge"] = json!(oversized)),
-        "between 1 and 50 problems",
-    );
-    assert_flagged(
         edited_link(|head| head["challenge"] = json!(set_id_replacing("-8-", "-51-"))),
-        "and 50",
-    );
+    ];
+    expect![""].assert_eq(&links.map(flag_reason).join("\n"));
 
     // An assignment with such an ID can't be parsed.
-    for (id, reason) in [(newer, "needs version 3"), (oversized, "is invalid")] {
+    let errors = [newer, oversized].map(|id| {
         let parts = vec![Part::Known(Slug::new(&id).unwrap())];
         let link = Assignment { parts, ..Assignment::default() }.to_fragment();
-        let error = Assignment::parse(&link).unwrap_err().to_string();
-        assert!(error.contains(reason), "{error}");
-    }
+        Assignment::parse(&link).unwrap_err().to_string()
+    });
+    expect![""].assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -170,10 +174,7 @@ fn handing_in_another_students_variant_is_flagged_or_marked_as_a_copy() {
         .map(|row| (correct_count(row), row.same_as.as_deref().unwrap_or_default()))
         .collect();
     assert_eq!(marks, [(None, "t.csv:4"), (Some(8), "t.csv:4"), (Some(8), "")]);
-    assert!(
-        rows[0].reason().contains("(8 of 8 correct)") && rows[0].reason().contains(ada),
-        "{rows:?}"
-    );
+    expect![""].assert_eq(&rows[0].reason());
     assert_eq!(rows[1].likeness().unwrap(), "the same variant as t.csv:4");
 
     let json =

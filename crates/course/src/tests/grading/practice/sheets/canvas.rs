@@ -1,6 +1,8 @@
 //! Canvas applies every cell of an upload, even an empty one, so the file has only the new grades.
 
-use super::{CANVAS_FILE, CANVAS_HEADER, assert_fills, assert_warns, fill, quarter_point_link};
+use expect_test::expect;
+
+use super::{CANVAS_FILE, CANVAS_HEADER, assert_fills, fill, quarter_point_link};
 use crate::tests::grading::submissions::solution_link;
 use crate::{CHALLENGES, GradeSheet};
 
@@ -26,8 +28,7 @@ fn the_upload_has_only_the_graded_column_and_students() {
     let expected = "Student,ID,Section,Week 3 (77)\r\n    Points Possible,,,2.00\r\n\
         \"Okafor, Ada\",11,A,0.25\r\n";
     assert_eq!(filled.text, expected);
-    assert_warns(&filled, "No grade was entered for 2 students");
-    assert_warns(&filled, "leaves out what your sheet has in row 5.");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -67,20 +68,23 @@ fn a_doubtful_match_gets_a_warning_instead_of_a_grade() {
     // Canvas's file name has Ada's ID (11), but an emailed file has only the name in the link.
     let download = (CANVAS_FILE, &*link);
     let email = ("a.txt", &*link);
+    let mut warnings = Vec::new();
 
-    for (rows, files, warning) in [
-        ("Ada Okafor,11,,,A,\nAda Okafor,12,,,A,\n", &[email][..], "could belong in rows 2 and 3"),
-        ("Ada Okafor,11,,,A,\n", &[email, download], "each match row 2"),
-        ("Ada Okafor,12,,,A,\nTom Park,11,,,A,\n", &[download], "could belong in rows 2 and 3"),
-        ("Ada Okafor,12,,,A,\n", &[download], "isn't in the sheet"),
-        ("Ada Okafor,11,,,A,EX\n", &[download], "the sheet has “EX” in row 2"),
-        ("Ada Okafor,11,,,A,2\n", &[(CANVAS_FILE, &link[..50])], "in row 2 could be graded"),
+    for (rows, files) in [
+        ("Ada Okafor,11,,,A,\nAda Okafor,12,,,A,\n", &[email][..]),
+        ("Ada Okafor,11,,,A,\n", &[email, download]),
+        ("Ada Okafor,12,,,A,\nTom Park,11,,,A,\n", &[download]),
+        ("Ada Okafor,12,,,A,\n", &[download]),
+        ("Ada Okafor,11,,,A,EX\n", &[download]),
+        ("Ada Okafor,11,,,A,2\n", &[(CANVAS_FILE, &link[..50])]),
     ] {
         let filled = fill(&format!("{CANVAS_HEADER}{rows}"), files);
 
         assert_eq!((&*filled.text, filled.changed_grades), (CANVAS_HEADER, 0), "{rows}");
-        assert_warns(&filled, warning);
+        warnings.push(filled.warnings.join("\n"));
     }
+
+    expect![""].assert_eq(&warnings.join("\n\n"));
 }
 
 #[test]
@@ -93,8 +97,7 @@ fn a_group_is_matched_only_by_its_members_id() {
 
     let filled = assert_fills(&sheet, &files, "1");
 
-    assert_warns(&filled, "redteam (11) was matched to “Ada Okafor” in row 2");
-    assert_warns(&filled, "blueteam (99) isn't in the sheet");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -113,7 +116,7 @@ fn replacing_a_grade_causes_a_warning() {
     let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}Ada Okafor,11,,,A,0.25\n"));
-    assert_warns(&filled, "in row 2 was changed from 1.00 to 0.25");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

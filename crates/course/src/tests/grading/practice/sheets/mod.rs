@@ -33,12 +33,6 @@ fn assert_fills(template: &str, files: &[(&str, &str)], grade: &str) -> FilledSh
     filled
 }
 
-#[track_caller]
-fn assert_warns(filled: &FilledSheet, text: &str) {
-    let count = filled.warnings.iter().filter(|warning| warning.contains(text)).count();
-    assert_eq!(count, 1, "“{text}” in {:#?}", filled.warnings);
-}
-
 #[test]
 fn no_column_is_chosen_by_default_unless_exactly_one_matches_the_title() {
     for text in [

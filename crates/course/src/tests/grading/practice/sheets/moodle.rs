@@ -1,7 +1,9 @@
 //! Moodle's grading worksheet, which is translated and has different columns in each course.
 
+use expect_test::expect;
+
 use super::{
-    MOODLE_FILE, assert_fills, assert_warns, fill, link_to, practice_submission,
+    MOODLE_FILE, assert_fills, fill, link_to, practice_submission,
     quarter_point_link, set,
 };
 use crate::CHALLENGES;
@@ -47,7 +49,7 @@ fn an_anonymous_japanese_worksheet_is_filled_by_participant_id() {
     let file = "参加者_11_assignsubmission_file/a.txt";
     let filled = assert_fills(anonymous, &[(file, &quarter_point_link())], "0.25");
 
-    assert_warns(&filled, "is 100.00, but the tasks add up to 2.");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -67,7 +69,7 @@ fn a_missing_groups_grade_does_not_go_to_the_participant_with_its_id() {
 
     let filled = assert_fills(&sheet, &[(&group_file("Team Park", 17), &one_point_link())], "");
 
-    assert_warns(&filled, "“Tom Park” in row 2");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -106,7 +108,7 @@ fn groups_that_share_a_file_name_get_no_grade() {
 
     let filled = assert_fills(&sheet, &[(&group_file("AB", 17), &one_point_link())], "");
 
-    assert_warns(&filled, "could belong in rows 2 and 3");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -124,25 +126,24 @@ fn a_warning_about_a_group_appears_once_and_names_its_rows() {
 
     let filled = fill(&sheet, &[(&group_file("Red", 17), &one_point_link())]);
 
-    assert_warns(&filled, "Red (17)");
-    assert_warns(&filled, "The grade for Red (17) in rows 2 and 4 was changed from 2.00 to 1.");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
 fn a_grade_that_moodle_would_skip_is_not_counted() {
-    for (cells, warning) in [
-        (",2.00,No", "Moodle has locked the grade in row 2"),
-        (",2.00,Nein", "Moodle has locked the grade in row 2"),
-        (",0.10,Yes", "above the maximum, so nothing was entered in row 2"),
-        ("0.25,2.00,Yes", "The sheet already had the right grade for 1 student."),
-    ] {
+    let mut warnings = Vec::new();
+
+    // The grade is locked (in English or German), above the maximum, or already entered.
+    for cells in [",2.00,No", ",2.00,Nein", ",0.10,Yes", "0.25,2.00,Yes"] {
         let sheet = format!("{HEADER}Participant 11,Ada Okafor,Submitted,{cells},-\n");
 
         let filled = assert_fills(&sheet, &[(MOODLE_FILE, &quarter_point_link())], "");
 
         assert_eq!(filled.changed_grades, 0, "{cells}");
-        assert_warns(&filled, warning);
+        warnings.push(filled.warnings.join("\n"));
     }
+
+    expect![""].assert_eq(&warnings.join("\n\n"));
 }
 
 #[test]
@@ -153,7 +154,7 @@ fn earlier_feedback_causes_a_warning_that_moodle_may_skip_the_grade() {
 
     let filled = fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]);
 
-    assert_warns(&filled, "may skip the new grade in row 2");
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

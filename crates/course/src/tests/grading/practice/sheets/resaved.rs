@@ -1,6 +1,8 @@
 //! Sheets that were saved from a spreadsheet, which the platforms themselves would misread.
 
-use super::{CANVAS_FILE, MOODLE_FILE, assert_warns, fill, quarter_point_link};
+use expect_test::expect;
+
+use super::{CANVAS_FILE, MOODLE_FILE, fill, quarter_point_link};
 use crate::GradeSheet;
 
 const CANVAS: &str = "Student,ID,SIS User ID,SIS Login ID,Section,Week 3 (77)\n\
@@ -66,10 +68,9 @@ fn lowercased_moodle_headings_are_restored() {
 fn lowercase_headings_in_another_language_cause_a_warning() {
     let sheet = "id,name,status,bewertung,bestwertung\nTeilnehmer/in11,Ada Okafor,Abgegeben,,2\n";
 
-    assert_warns(
-        &fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]),
-        "headings are in lowercase",
-    );
+    let filled = fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]);
+
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -99,20 +100,23 @@ fn rows_are_numbered_as_in_a_spreadsheet() {
     let sheet = "sep=,\r\nWeek 3\r\n\r\nStudent,ID,Section,Week 3 (77)\r\n\
         Ben Li,12,\"A\r\nB\",\r\n\r\nAda Okafor,11,A,1\r\n";
 
-    // Blank lines count as rows, but the `sep=` line and the line break within a cell do not.
-    assert_warns(&fill(sheet, &[(CANVAS_FILE, &quarter_point_link())]), "in row 6 was changed");
+    let filled = fill(sheet, &[(CANVAS_FILE, &quarter_point_link())]);
+
+    // Ada is in row 6. Blank lines count as rows, but the `sep=` line and the line break within a
+    // cell do not.
+    expect![""].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
 fn a_sheet_with_irreversible_damage_is_rejected_with_the_cause() {
-    for (sheet, cause) in [
-        (CANVAS.replace(",11,", ",1.23E+11,"), "Row 3 has the ID “1.23E+11”"),
-        (CANVAS.replace(",11,", ",1.000,"), "Row 3 has the ID “1.000”"),
-        ("Section,ID,Student,Week 3 (77)\nA1,11,Ada,\n".to_string(), "without moving or renaming"),
-        (format!("{MOODLE}Average,,,1.5,,,\n"), "Row 3 doesn't start with"),
-    ] {
-        let error = GradeSheet::parse(&sheet).unwrap_err().to_string();
+    let sheets = [
+        CANVAS.replace(",11,", ",1.23E+11,"),
+        CANVAS.replace(",11,", ",1.000,"),
+        "Section,ID,Student,Week 3 (77)\nA1,11,Ada,\n".to_string(),
+        format!("{MOODLE}Average,,,1.5,,,\n"),
+    ];
 
-        assert!(error.contains(cause), "{error}");
-    }
+    let errors = sheets.map(|sheet| GradeSheet::parse(&sheet).unwrap_err().to_string());
+
+    expect![""].assert_eq(&errors.join("\n"));
 }
