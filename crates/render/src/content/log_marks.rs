@@ -146,6 +146,7 @@ pub fn short_rejection_note(FailedCheck { prev, found_term, .. }: FailedCheck) -
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_playground::view::{EntryText, EntryView, Status};
     use kvorum_raft::{NodeId, Payload};
 
@@ -237,10 +238,9 @@ mod tests {
         let prev = LogPosition { index: 3, term: 2 };
         let check = FailedCheck { follower: NodeId(1), prev, found_term: None };
 
-        assert_eq!(rejection_note(check), "n1 rejected: prevLogIndex is 3, but it has no entry 3");
-        assert_eq!(
-            rejection_note(FailedCheck { found_term: Some(1), ..check }),
-            "n1 rejected: entry 3 is from term 1, but prevLogTerm is 2"
-        );
+        expect!["n1 rejected: prevLogIndex is 3, but it has no entry 3"]
+            .assert_eq(&rejection_note(check));
+        expect!["n1 rejected: entry 3 is from term 1, but prevLogTerm is 2"]
+            .assert_eq(&rejection_note(FailedCheck { found_term: Some(1), ..check }));
     }
 }

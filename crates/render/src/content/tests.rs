@@ -258,7 +258,7 @@ fn a_stale_read_is_marked_with_the_acknowledged_write_that_it_missed() {
 }
 
 #[test]
-fn a_lease_is_noted_only_when_the_caption_is_about_leases() {
+fn a_healthy_leaders_lease_is_noted_only_when_the_caption_is_about_leases() {
     let run = Run::with_leader_n1(1);
 
     assert_eq!(run.notes(&Subject::default()), [""; 5]);
@@ -330,7 +330,7 @@ fn a_rejection_explains_which_check_failed() {
     run.complete_request("set city Oslo");
     run.enter("heal");
     let reason = run.wait_for_rejection(Shape::AppendRefused, "No: I have no entry 2");
-    assert_eq!(reason, "n5 rejects n1's entries because it has no entry at index 2.");
+    expect!["n5 rejects n1's entries because it has no entry at index 2."].assert_eq(&reason);
 
     // n5 starts an election before it has caught up.
     for line in ["raft paper", "kill n1", "timeout n5"] {

@@ -94,6 +94,7 @@ mod tests {
     use kvorum_sim::cluster::{Action, ClusterConfig};
 
     use super::*;
+    use crate::AliasError;
 
     #[test]
     fn the_leader_alias_is_resolved_each_time_a_claim_is_checked() {
@@ -101,7 +102,7 @@ mod tests {
         let claim = Claim::parse("term 1 on leader").unwrap();
 
         let error = claim.check(&mut run, None).unwrap_err();
-        assert!(error.to_string().contains("there is no leader"), "{error}");
+        assert_eq!(error.to_string(), AliasError::Leads.to_string());
 
         // The same claim holds once n2 has been elected.
         run.apply(&Action::Timeout(NodeId(2))).unwrap();

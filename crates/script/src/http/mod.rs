@@ -150,6 +150,7 @@ fn json_string(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_raft::store::Value;
     use kvorum_sim::cluster::Consistency;
 
@@ -208,22 +209,22 @@ mod tests {
     #[test]
     fn an_error_response_names_the_offending_parameter() {
         for (path, expected) in [
-            ("set?key=k", "the parameter `value` is missing"),
-            ("set?key=k&vlaue=v", "unknown parameter `vlaue`; did you mean `value`?"),
+            ("set?key=k", expect!["the parameter `value` is missing"]),
+            ("set?key=k&vlaue=v", expect!["unknown parameter `vlaue`; did you mean `value`?"]),
             (
                 "set?key=k&value=v&ttl=3",
-                "unknown parameter `ttl`; the valid ones are key, value, expected, via",
+                expect!["unknown parameter `ttl`; the valid ones are key, value, expected, via"],
             ),
-            ("get?key=k&key=l", "the parameter `key` was given more than once"),
+            ("get?key=k&key=l", expect!["the parameter `key` was given more than once"]),
             (
                 "get?key=k&reads=fast",
-                "`reads` must be one of linearizable, lease, leader, stale, not `fast`",
+                expect!["`reads` must be one of linearizable, lease, leader, stale, not `fast`"],
             ),
-            ("get?key=k&from=3", "`from` must be a node such as n1, not `3`"),
+            ("get?key=k&from=3", expect!["`from` must be a node such as n1, not `3`"]),
         ] {
             let curl = parse(&format!("http://localhost:8080/{path}")).unwrap();
 
-            assert_eq!(curl.call.unwrap_err().body, expected, "{path}");
+            expected.assert_eq(&curl.call.unwrap_err().body);
         }
     }
 

@@ -445,9 +445,11 @@ mod tests {
                     && flight.body.kind() == MailKind::Raft(MessageKind::AppendEntriesResponse)
             });
             let answers: Vec<MessageId> = answers.map(|flight| flight.id).collect();
-            for id in answers.into_iter().filter(|_| n3_responses == Responses::Dropped) {
-                let (which, handling) = (MessageRef::Numbered(id), MessageAction::Drop);
-                run.apply(&Action::Mail { which, handling }).unwrap();
+            if n3_responses == Responses::Dropped {
+                for id in answers {
+                    let which = MessageRef::Numbered(id);
+                    run.apply(&Action::Mail { which, handling: MessageAction::Drop }).unwrap();
+                }
             }
 
             if run.cluster().now() >= next_check {

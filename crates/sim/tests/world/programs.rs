@@ -9,7 +9,8 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Outcome, Value};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{
-    Action, ActionError, Answer, ClusterConfig, Consistency, Fact, FactKind, Operation, Status, YOU,
+    Action, ActionError, Answer, ClusterConfig, Consistency, Fact, FactKind, Fault, Operation,
+    Status, YOU,
 };
 use kvorum_sim::program;
 use kvorum_sim::program::{
@@ -224,23 +225,21 @@ fn a_failing_program_stops_only_its_node_and_can_be_replaced() {
 }
 
 #[test]
-fn the_restart_message_says_whether_the_program_had_saved_data() {
+fn a_restart_reports_whether_the_program_had_saved_data() {
     let mut run = start_program("careful", 1);
-    let restart_message = |run: &mut Run| {
+    let restart = |run: &mut Run| {
         run.apply(&Action::Kill(N1)).unwrap();
         run.apply(&Action::Restart(N1)).unwrap();
-        let facts: Vec<String> =
-            run.cluster_mut().take_facts().map(|fact| fact.what.to_string()).collect();
-        facts.last().cloned().unwrap_or_default()
+        run.cluster_mut().take_facts().next_back().unwrap().what
     };
 
     assert_eq!(
-        restart_message(&mut run),
-        "n1 restarts from scratch because its program hasn't saved anything."
+        restart(&mut run),
+        FactKind::Fault(Fault::Relaunched { node: N1, has_saved: false })
     );
 
     set(&mut run, "blue");
-    assert_eq!(restart_message(&mut run), "n1 restarts with the data that its program saved.");
+    assert_eq!(restart(&mut run), FactKind::Fault(Fault::Relaunched { node: N1, has_saved: true }));
 }
 
 /// A new version of a program goes on with what the old one has saved.

@@ -1,3 +1,4 @@
+use expect_test::{Expect, expect};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{self, Key, Value};
 use kvorum_sim::cluster::{Operation, YOU};
@@ -104,108 +105,146 @@ fn backslash_t_in_a_windows_path_is_a_tab_only_in_a_recording() {
 }
 
 /// Invalid lines and their error messages.
-const INVALID_LINES: &[(&str, &str)] = &[
+const INVALID_LINES: &[(&str, Expect)] = &[
     (
         "klil n1",
-        "line 1, column 1: expected a command (see `help` for a list), found `klil`; did you mean \
-         `kill n1`?",
+        expect![
+            "line 1, column 1: expected a command (see `help` for a list), found `klil`; did you \
+             mean `kill n1`?"
+        ],
     ),
     (
         "members n1 vi",
-        "line 1, column 12: expected a node such as n1, or `via` and a node, found `vi`; did you \
-         mean `via`?",
+        expect![
+            "line 1, column 12: expected a node such as n1, or `via` and a node, found `vi`; did \
+             you mean `via`?"
+        ],
     ),
     (
         "remove n1 via",
-        "line 1, column 14: expected a node such as n1, but reached the end of the line",
+        expect!["line 1, column 14: expected a node such as n1, but reached the end of the line"],
     ),
     (
         "chaos much",
-        "line 1, column 7: expected a percentage from 0% to 100%, or `off`, found `much`",
+        expect!["line 1, column 7: expected a percentage from 0% to 100%, or `off`, found `much`"],
     ),
     (
         "at 5ms at 6ms kill n1",
-        "line 1, column 8: expected an event count or an action such as `kill n1`, found `at`",
+        expect![
+            "line 1, column 8: expected an event count or an action such as `kill n1`, found \
+             `at`"
+        ],
     ),
     (
         "  kill",
-        "line 1, column 7: expected a node such as n1, or `all`, but reached the end of the line",
+        expect![
+            "line 1, column 7: expected a node such as n1, or `all`, but reached the end of the \
+             line"
+        ],
     ),
     (
         "kill 1",
-        "line 1, column 6: expected a node such as n1, or `all`, found `1`; did you mean \
-         `kill n1`?",
+        expect![
+            "line 1, column 6: expected a node such as n1, or `all`, found `1`; did you mean \
+             `kill n1`?"
+        ],
     ),
-    ("kill n0", "line 1, column 6: expected a node such as n1, or `all`, found `n0`"),
-    ("timeout n1 n2", "line 1, column 12: expected the end of the line, found `n2`"),
-    ("cut n1 n2", "line 1, column 8: expected `->` or `<->`, and a node, found `n2`"),
+    ("kill n0", expect!["line 1, column 6: expected a node such as n1, or `all`, found `n0`"]),
+    ("timeout n1 n2", expect!["line 1, column 12: expected the end of the line, found `n2`"]),
+    ("cut n1 n2", expect!["line 1, column 8: expected `->` or `<->`, and a node, found `n2`"]),
     (
         "set color",
-        "line 1, column 10: expected a value of at most 65536 bytes, but reached the end of the \
-         line",
+        expect![
+            "line 1, column 10: expected a value of at most 65536 bytes, but reached the end of \
+             the line"
+        ],
     ),
-    ("set \"\" x", "line 1, column 5: expected a key of 1 to 256 bytes, found `\"\"`"),
-    ("network loss 110%", "line 1, column 14: expected a percentage from 0% to 100%, found `110%`"),
+    ("set \"\" x", expect!["line 1, column 5: expected a key of 1 to 256 bytes, found `\"\"`"]),
+    (
+        "network loss 110%",
+        expect!["line 1, column 14: expected a percentage from 0% to 100%, found `110%`"],
+    ),
     (
         "network",
-        "line 1, column 8: expected `latency`, `loss` or `duplicate`, but reached the end of the \
-         line",
+        expect![
+            "line 1, column 8: expected `latency`, `loss` or `duplicate`, but reached the end of \
+             the line"
+        ],
     ),
     (
         "network loss 1% loss 2%",
-        "line 1, column 17: expected `latency`, `loss` or `duplicate`, found `loss`",
+        expect!["line 1, column 17: expected `latency`, `loss` or `duplicate`, found `loss`"],
     ),
-    ("cluster 52", "line 1, column 9: expected a cluster size from 1 to 51, found `52`"),
+    ("cluster 52", expect!["line 1, column 9: expected a cluster size from 1 to 51, found `52`"]),
     (
         "wait soon",
-        "line 1, column 6: expected a time such as 1s, `leader`, `idle`, `agree`, `commit` or \
-         `until`, found `soon`",
+        expect![
+            "line 1, column 6: expected a time such as 1s, `leader`, `idle`, `agree`, `commit` or \
+             `until`, found `soon`"
+        ],
     ),
     (
         "expect color",
-        "line 1, column 8: expected a node such as n1, or one of `leader`, `not`, `no`, `term`, \
-         `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, `memory`, \
-         `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`, found `color`",
+        expect![
+            "line 1, column 8: expected a node such as n1, or one of `leader`, `not`, `no`, \
+             `term`, `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, \
+             `memory`, `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`, found \
+             `color`"
+        ],
     ),
     (
         "expect count leader 2",
-        "line 1, column 14: expected something to count, such as `terms-without-leader`, found \
-         `leader`; did you mean `expect count leaders 2`?",
+        expect![
+            "line 1, column 14: expected something to count, such as `terms-without-leader`, \
+             found `leader`; did you mean `expect count leaders 2`?"
+        ],
     ),
     (
         "expect count leaders at last 2",
-        "line 1, column 25: expected `least` or `most`, and a number, found `last`; did you mean \
-         `expect count leaders at least 2`?",
+        expect![
+            "line 1, column 25: expected `least` or `most`, and a number, found `last`; did you \
+             mean `expect count leaders at least 2`?"
+        ],
     ),
     (
         "expect count leaders",
-        "line 1, column 21: expected a whole number, but reached the end of the line",
+        expect!["line 1, column 21: expected a whole number, but reached the end of the line"],
     ),
     (
         "disk n2 empty",
-        "line 1, column 9: expected `fsync` and a time such as 40ms, `full`, `failing`, `lies` or \
-         `ok`, found `empty`",
+        expect![
+            "line 1, column 9: expected `fsync` and a time such as 40ms, `full`, `failing`, \
+             `lies` or `ok`, found `empty`"
+        ],
     ),
-    ("as c0 get k", "line 1, column 4: expected a client from c1 to c100, found `c0`"),
-    ("as c101 get k", "line 1, column 4: expected a client from c1 to c100, found `c101`"),
-    ("as n2 get k", "line 1, column 4: expected a client from c1 to c100, found `n2`"),
+    ("as c0 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `c0`"]),
+    ("as c101 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `c101`"]),
+    ("as n2 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `n2`"]),
     (
         "as c2 set a 1 once",
-        "line 1, column 15: expected the end of the line (named clients always retry, so remove \
-         either `as CLIENT` or `once`), found `once`",
+        expect![
+            "line 1, column 15: expected the end of the line (named clients always retry, so \
+             remove either `as CLIENT` or `once`), found `once`"
+        ],
     ),
-    ("as c2 kill n1", "line 1, column 7: expected `set`, `get`, `delete` or `cas`, found `kill`"),
+    (
+        "as c2 kill n1",
+        expect!["line 1, column 7: expected `set`, `get`, `delete` or `cas`, found `kill`"],
+    ),
     (
         "wait until vote n1",
-        "line 1, column 19: expected `on` and a node, or `on all`, but reached the end of the line",
+        expect![
+            "line 1, column 19: expected `on` and a node, or `on all`, but reached the end of the \
+             line"
+        ],
     ),
-    ("set ä \"open", "line 1, column 7: expected a closing quote, found `\"open`"),
+    ("set ä \"open", expect!["line 1, column 7: expected a closing quote, found `\"open`"]),
 ];
 
 #[test]
 fn a_parse_error_names_the_column_and_what_was_expected() {
     for (line, expected) in INVALID_LINES {
-        assert_eq!(parse_command(line).unwrap_err().to_string(), *expected, "{line}");
+        expected.assert_eq(&parse_command(line).unwrap_err().to_string());
     }
 }
 
@@ -362,25 +401,41 @@ fn an_oversized_nested_or_malformed_repeat_is_rejected() {
     let cases = [
         (
             "repeat 501 { kill n1; restart n1 }",
-            "column 8: expected a lower repeat count (the limit is 1000 commands in total), found \
-             `501`",
+            expect![
+                "line 1, column 8: expected a lower repeat count (the limit is 1000 commands in \
+                 total), found `501`"
+            ],
         ),
-        ("repeat 0 { heal }", "column 8: expected a repeat count from 1 to 1000, found `0`"),
-        ("repeat 2 heal", "column 10: expected `{` and a command, found `heal`"),
+        (
+            "repeat 0 { heal }",
+            expect!["line 1, column 8: expected a repeat count from 1 to 1000, found `0`"],
+        ),
+        ("repeat 2 heal", expect!["line 1, column 10: expected `{` and a command, found `heal`"]),
         (
             "repeat 2 { repeat 2 { heal } }",
-            "column 12: expected an action, a wait or an expectation, found `repeat`",
+            expect![
+                "line 1, column 12: expected an action, a wait or an expectation, found `repeat`"
+            ],
         ),
         (
             "repeat 2 { heal",
-            "column 16: expected `;` and another command, or `}`, but reached the end of the line",
+            expect![
+                "line 1, column 16: expected `;` and another command, or `}`, but reached the end \
+                 of the line"
+            ],
         ),
-        ("repeat 2 { heal } heal", "column 19: expected the end of the line, found `heal`"),
-        ("repeat 2 { }", "column 12: expected a command (see `help` for a list), found `}`"),
+        (
+            "repeat 2 { heal } heal",
+            expect!["line 1, column 19: expected the end of the line, found `heal`"],
+        ),
+        (
+            "repeat 2 { }",
+            expect!["line 1, column 12: expected a command (see `help` for a list), found `}`"],
+        ),
     ];
 
     for (line, expected) in cases {
-        assert_eq!(count_repeated(line), Err(format!("line 1, {expected}")), "{line}");
+        expected.assert_eq(&count_repeated(line).unwrap_err());
     }
 }
 

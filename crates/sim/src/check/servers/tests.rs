@@ -47,7 +47,7 @@ fn voting_for_two_candidates_in_the_latest_term_is_a_violation() {
 }
 
 #[test]
-fn a_term_must_not_decrease() {
+fn a_running_servers_term_must_not_decrease() {
     let config = config(&[1, 2, 3]);
     let term_3 = follower(1, 3, &config);
     let term_4 = follower(1, 4, &config);
