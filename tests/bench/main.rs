@@ -15,6 +15,8 @@ mod screenshots;
 mod searches;
 mod serve;
 mod store;
+#[cfg(target_os = "linux")]
+mod store_speed;
 
 use driver::Outcome;
 
@@ -32,10 +34,12 @@ async fn main() -> Outcome {
         Some("searches") => searches::run().await?,
         Some("serve") => serve::run().await?,
         Some("store") => store::run().await?,
+        #[cfg(target_os = "linux")]
+        Some("store-speed") => store_speed::run()?,
         _ => {
             return Err(
                 "Name one of catch-up, frames, grading, handout, lab, monkey, screenshots, \
-                 searches, serve and store."
+                 searches, serve, store, and (on Linux) store-speed."
                     .into(),
             );
         }

@@ -1,4 +1,4 @@
-//! The same requests get the same answers from all three kinds of cluster.
+//! Tests that the HTTP API behaves the same way on all three backends.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
@@ -7,17 +7,22 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, thread};
 
 use base64ct::{Base64, Encoding};
+use expect_test::expect;
 use serde_json::{Value, json};
-use test_server::{Client, Response, send_in_parallel};
+use test_server::{Client, Response};
 
-use crate::servers::{KINDS, Kind, Member, Server, TOKEN, kvorum, until, with_token};
+use crate::servers::{
+    BACKENDS, Backend, Member, Server, TOKEN, client_with_token, kvorum, wait_until,
+};
 
 const SUCCESS: &str = r#"{"status":"success"}"#;
 
+/// Requests with their expected status and body. They run in order, starting with an empty store.
 const EXCHANGES: &[(&str, u16, &str)] = &[
     ("GET /health", 200, r#"{"status":"healthy"}"#),
     ("GET /keys", 200, r#"{"keys":[]}"#),
     ("GET /dump", 200, ""),
+    // Writes and reads, including an empty value and characters that need escaping.
     ("GET /set?key=a/1&value=1", 200, SUCCESS),
     ("POST /set?key=a/2&value=", 200, SUCCESS),
     ("GET /set?key=%C3%BC&value=%22%0A%E2%9D%A4", 200, SUCCESS),
@@ -27,11 +32,14 @@ const EXCHANGES: &[(&str, u16, &str)] = &[
     ("GET /get?key=a/1&reads=lease", 200, r#"{"value":"1"}"#),
     ("GET /get?key=a/1&from=n1", 200, r#"{"value":"1"}"#),
     ("GET /get?key=a/1&from=n9", 400, "there is no node n9"),
+    // Compare-and-swap. An empty `expected` matches an empty value, but not a missing key.
     ("GET /set?key=a/1&value=3&expected=2", 409, "not changed: the value is 1"),
     ("GET /set?key=b&value=3&expected=", 409, "not changed: Key not found"),
     ("GET /set?key=a/2&value=2&expected=", 200, SUCCESS),
+    // Malformed writes.
     ("GET /set?key=b", 400, "the parameter `value` is missing"),
     ("PUT /set?key=b&value=1", 405, "this path doesn't support PUT; use GET or POST"),
+    // Filtering and pagination.
     ("GET /keys", 200, r#"{"keys":["a/1","a/2","ü"]}"#),
     ("GET /keys?prefix=a/&limit=2", 200, r#"{"keys":["a/1","a/2"]}"#),
     ("GET /keys?prefix=%C3%BC", 200, r#"{"keys":["ü"]}"#),
@@ -43,6 +51,7 @@ const EXCHANGES: &[(&str, u16, &str)] = &[
     ("GET /keys?offset=18446744073709551615", 200, r#"{"keys":[]}"#),
     ("GET /keys?offset=-1", 400, "`offset` must be a whole number of at least 0, not `-1`"),
     ("GET /keys?prefix=a&after=x", 200, r#"{"keys":[]}"#),
+    // Deletion.
     ("DELETE /delete?key=%C3%BC", 200, SUCCESS),
     ("GET /delete?key=a/1", 200, SUCCESS),
     ("GET /delete?key=a/1", 404, "Key not found"),
@@ -50,49 +59,46 @@ const EXCHANGES: &[(&str, u16, &str)] = &[
     ("DELETE /nodes/n9", 404, "there is no node n9; see /cluster for a list of nodes"),
 ];
 
+const MAX_VALUE_BYTES: usize = 65_536;
+
 #[test]
-fn routes_statuses_and_answers_are_equal() {
-    for kind in KINDS {
-        let server = Server::of(kind, 3);
+fn every_backend_gives_the_same_responses() {
+    for backend in BACKENDS {
+        let server = Server::with_backend(backend, 3);
         let mut client = server.client();
-        for (request, status, body) in EXCHANGES {
-            let answer = client.fetch_text(request, "").unwrap();
-            assert_eq!((answer.0, answer.1.trim_end()), (*status, *body), "{request}");
+
+        for (request, expected_status, expected_body) in EXCHANGES {
+            let (status, body) = client.fetch_text(request, "").unwrap();
+            assert_eq!((status, body.trim_end()), (*expected_status, *expected_body), "{request}");
         }
-        let longest = "x".repeat(65_536);
+
+        // A value of the maximum size is stored, but one more byte is rejected.
+        let longest = "x".repeat(MAX_VALUE_BYTES);
         client.fetch_ok("POST /set", &format!("key=long&value={longest}"));
-        assert_eq!(
-            client.fetch_text("POST /set", &format!("key=long&value={longest}y")).unwrap().0,
-            413
-        );
+        let too_long = format!("key=long&value={longest}y");
+        assert_eq!(client.fetch_text("POST /set", &too_long).unwrap().0, 413);
         assert_eq!(client.fetch_json("GET /get?key=long")["value"], longest);
+
+        // `/cluster` describes the leader with the same fields, and reports no violations.
         let cluster = client.fetch_json("GET /cluster");
-        let leader = cluster["nodes"][server.leader()].as_object().unwrap();
-        assert_eq!((&leader["state"], &cluster["broken"]), (&json!("leader"), &json!([])));
+        let leader = cluster["nodes"][server.leader_index()].as_object().unwrap();
+        assert_eq!(leader["state"], "leader");
         assert!(leader.keys().eq(["name", "state", "term", "member", "address", "problem"]));
+        assert_eq!(cluster["broken"], json!([]));
     }
 }
 
 #[test]
-fn members_change_unless_somebody_else_runs_them() {
-    for kind in KINDS {
-        let server = Server::of(kind, 1);
+fn nodes_can_be_added_and_removed_until_only_one_is_left() {
+    for backend in [Backend::BuiltIn, Backend::StartedEtcd] {
+        let server = Server::with_backend(backend, 1);
         let mut client = server.client();
-        if kind == Kind::RunningEtcd {
-            let status = server.etcd(0).fetch_json("POST /v3/maintenance/status");
-            let id: u64 = status["leader"].as_str().unwrap().parse().unwrap();
-            client.assert_response("POST /nodes", 403, "`etcdctl member add ");
-            let member = server.members[0].address;
-            let command = format!("`etcdctl member remove {id:x} --endpoints=http://{member}`");
-            client.assert_response("DELETE /nodes/n1", 403, &command);
-            continue;
-        }
-        let last = client.fetch_json("GET /cluster")["nodes"].as_array().unwrap().len() + 1;
-        assert_eq!(
-            client.fetch_json("POST /nodes"),
-            json!({ "status": "success", "node": format!("n{last}") })
-        );
-        for node in 2..=last {
+        let new_node = client.fetch_json("GET /cluster")["nodes"].as_array().unwrap().len() + 1;
+
+        let response = client.fetch_json("POST /nodes");
+        assert_eq!(response, json!({ "status": "success", "node": format!("n{new_node}") }));
+
+        for node in 2..=new_node {
             client.assert_response(&format!("DELETE /nodes/n{node}"), 200, SUCCESS);
         }
         client.assert_response("DELETE /nodes/n1", 409, "add another node first");
@@ -100,82 +106,118 @@ fn members_change_unless_somebody_else_runs_them() {
 }
 
 #[test]
-fn a_dump_moves_from_one_kind_to_the_next() {
-    let line = |number| {
-        format!("{}\n", json!({ "key": format!("k{number:04}"), "value": format!("ü\n{number}") }))
-    };
-    let lines: String = (0..1_001).map(line).collect();
-    for kind in KINDS {
-        let server = Server::of(kind, 1);
-        let (folder, address) = (server.folder.path(), server.address);
+fn membership_changes_to_an_external_etcd_are_rejected_with_the_etcdctl_command() {
+    let server = Server::with_backend(Backend::RunningEtcd, 1);
+    let mut client = server.client();
+    let status = server.etcd_client(0).fetch_json("POST /v3/maintenance/status");
+    let id: u64 = status["leader"].as_str().unwrap().parse().unwrap();
+    let address = server.members[0].address;
+
+    client.assert_response("POST /nodes", 403, "`etcdctl member add ");
+
+    let command = format!("`etcdctl member remove {id:x} --endpoints=http://{address}`");
+    client.assert_response("DELETE /nodes/n1", 403, &command);
+}
+
+#[test]
+fn load_and_dump_round_trip_on_every_backend() {
+    const KEYS: usize = 1_001;
+    let entry = |number| json!({ "key": format!("k{number:04}"), "value": format!("ü\n{number}") });
+    let line = |number| format!("{}\n", entry(number));
+    let lines: String = (0..KEYS).map(line).collect();
+
+    for backend in BACKENDS {
+        let server = Server::with_backend(backend, 1);
+        let folder = server.folder.path();
+        let address = server.address;
         fs::write(folder.join("data.jsonl"), &lines).unwrap();
-        let load = kvorum(folder, &format!("load {address} data.jsonl --token-file token"))
-            .output()
-            .unwrap();
-        assert!(load.status.success(), "{load:?}");
-        assert_eq!(
-            server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(),
-            1_001
-        );
+
+        let mut load = kvorum(folder, &format!("load {address} data.jsonl --token-file token"));
+        let output = load.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(), KEYS);
+
+        // Without the token, `dump` only explains how to provide it.
         let mut dump = kvorum(folder, &format!("dump {address}"));
-        let refused = dump.output().unwrap();
-        assert!(
-            refused.stdout.is_empty()
-                && String::from_utf8_lossy(&refused.stderr).contains("KVORUM_TOKEN")
-        );
-        assert!(dump.env("KVORUM_TOKEN", TOKEN).output().unwrap().stdout == lines.as_bytes());
+        let output = dump.output().unwrap();
+        assert!(output.stdout.is_empty(), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains("KVORUM_TOKEN"), "{output:?}");
+
+        // With it, `dump` prints exactly what was loaded.
+        let output = dump.env("KVORUM_TOKEN", TOKEN).output().unwrap();
+        assert!(output.stdout == lines.as_bytes(), "the dump differs from the loaded file");
     }
 }
 
-/// Etcd up to 3.4.16 can't send these in one page.
+/// These values add up to more than 4 MiB, which etcd 3.4.16 and earlier can't send in one page.
 #[test]
-fn a_dump_has_many_of_the_longest_values() {
-    let server = Server::of(Kind::RunningEtcd, 1);
+fn a_dump_is_complete_when_its_values_exceed_one_etcd_response() {
+    let server = Server::with_backend(Backend::RunningEtcd, 1);
     for number in 0..70 {
-        server.members[0].put(format!("{number:0256}").as_bytes(), &vec![b'x'; 65_536]);
+        server.members[0].put(format!("{number:0256}").as_bytes(), &vec![b'x'; MAX_VALUE_BYTES]);
     }
-    assert_eq!(server.client().fetch_ok("GET /dump", "").lines().count(), 70);
+
+    let dump = server.client().fetch_ok("GET /dump", "");
+
+    assert_eq!(dump.lines().count(), 70);
 }
 
-/// The writer sets the first key before the last, so no revision has a newer last key.
 #[test]
-fn the_pages_of_a_listing_are_of_one_revision() {
+fn a_listing_that_spans_several_pages_comes_from_one_revision() {
+    // Create the keys `m00000` to `m10499`, which are too many to fetch from etcd in one page.
     const KEYS: usize = 10_500;
-    let server = Server::in_front_of(Member::cluster(1, "--max-txn-ops 20000"));
+    let server = Server::in_front_of(Member::start_cluster(1, "--max-txn-ops 20000"));
     let key = |number: usize| Base64::encode_string(format!("m{number:05}").as_bytes());
     let puts: Vec<_> =
         (0..KEYS).map(|number| json!({ "requestPut": { "key": key(number) } })).collect();
-    server.etcd(0).fetch_ok("POST /v3/kv/txn", &json!({ "success": puts }).to_string());
-    let (mut reader, mut writer) = (server.client(), server.client());
-    let mut write = |round: u64| {
+    server.etcd_client(0).fetch_ok("POST /v3/kv/txn", &json!({ "success": puts }).to_string());
+
+    // Each round writes its number to `a` and then to `z`, so `z` is never ahead in any revision.
+    let mut writer = server.client();
+    let mut write_round = |round: u64| {
         for key in ["a", "z"] {
             writer.fetch_ok(&format!("GET /set?key={key}&value={round:09}"), "");
         }
     };
-    write(0);
-    let is_read = AtomicBool::new(false);
+    write_round(0);
+
+    // Take a dump while the rounds continue.
+    let mut reader = server.client();
+    let is_done = AtomicBool::new(false);
     let dump = thread::scope(|scope| {
-        scope.spawn(|| (1..).take_while(|_| !is_read.load(Ordering::Relaxed)).for_each(write));
-        let dump = reader.fetch_text("GET /dump", "");
-        is_read.store(true, Ordering::Relaxed);
-        dump.unwrap().1
+        scope
+            .spawn(|| (1..).take_while(|_| !is_done.load(Ordering::Relaxed)).for_each(write_round));
+        let response = reader.fetch_text("GET /dump", "");
+        is_done.store(true, Ordering::Relaxed);
+        response.unwrap().1
     });
+
+    // If the last page came from a later revision, `z` would be ahead of `a`.
     let lines: Vec<Value> = dump.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(lines.len(), KEYS + 2);
-    assert!(lines[KEYS + 1]["value"].as_str() <= lines[0]["value"].as_str());
-    let listed = reader.fetch_json("GET /keys?prefix=m&limit=10001");
-    assert_eq!((&listed["keys"][10_000], &listed["more"]), (&json!("m10000"), &json!(true)));
+    let value_of_a = lines[0]["value"].as_str().unwrap();
+    let value_of_z = lines[KEYS + 1]["value"].as_str().unwrap();
+    assert!(value_of_z <= value_of_a);
+
+    // A limit also applies across pages.
+    let listing = reader.fetch_json("GET /keys?prefix=m&limit=10001");
+    assert_eq!(listing["keys"][10_000], "m10000");
+    assert_eq!(listing["more"], true);
 }
 
 #[test]
-fn the_token_opens_the_store_and_nothing_else() {
-    for kind in KINDS {
-        let server = Server::of(kind, 1);
+fn the_listen_address_requires_the_token_and_serves_only_the_store() {
+    for backend in BACKENDS {
+        let server = Server::with_backend(backend, 1);
         server.client().fetch_ok("GET /set?key=k&value=secret", "");
+
+        // With no token, a prefix of it, or an empty one, everything but `/health` is rejected.
         for token in [None, Some("open"), Some("")] {
-            for (request, _, _) in &EXCHANGES[1..] {
+            for (request, _, _) in
+                EXCHANGES.iter().filter(|(request, ..)| *request != "GET /health")
+            {
                 let mut stranger = match token {
-                    Some(token) => with_token(server.address, token),
+                    Some(token) => client_with_token(server.address, token),
                     None => Client::new(server.address),
                 };
                 stranger.assert_response(request, 401, "token");
@@ -183,6 +225,8 @@ fn the_token_opens_the_store_and_nothing_else() {
             }
         }
         Client::new(server.address).assert_response("GET /health", 200, "healthy");
+
+        // Even the right token doesn't give access to the app.
         for request in [
             "GET /",
             "GET /index.html",
@@ -192,7 +236,9 @@ fn the_token_opens_the_store_and_nothing_else() {
         ] {
             server.client().assert_response(request, 404, "this path doesn't exist");
         }
-        let mut local = Client::new(server.page);
+
+        // The app's own address serves both, without a token.
+        let mut local = Client::new(server.app_address);
         local.assert_response("GET /", 200, "kvorum-hub");
         local.assert_response("GET /keys", 200, r#"{"keys":["k"]}"#);
     }
@@ -200,19 +246,26 @@ fn the_token_opens_the_store_and_nothing_else() {
 
 #[test]
 fn sigterm_lets_an_open_request_finish() {
-    for kind in KINDS {
-        let mut server = Server::of(kind, 1);
-        let mut idle = server.client();
-        idle.fetch_ok("GET /keys", "");
+    for backend in BACKENDS {
+        // This connection stays open but idle, which must not keep the server from exiting.
+        let mut server = Server::with_backend(backend, 1);
+        let mut idle_client = server.client();
+        idle_client.fetch_ok("GET /keys", "");
+
+        // Send only the headers of a write. `100 Continue` shows that the server is handling it.
         let mut stream = BufReader::new(TcpStream::connect(server.address).unwrap());
         let headers =
             format!("authorization: Bearer {TOKEN}\r\nexpect: 100-continue\r\ncontent-length: 13");
         write!(stream.get_mut(), "POST /set HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
         let interim: Vec<_> = (&mut stream).lines().take(2).map(Result::unwrap).collect();
         assert_eq!(interim, ["HTTP/1.1 100 Continue", ""]);
+
+        // After SIGTERM, the server stops accepting connections...
         let kill = format!("kill -TERM {}", server.process.child.id());
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
-        until("the closed port", || TcpStream::connect(server.address).is_err());
+        wait_until("the port to close", || TcpStream::connect(server.address).is_err());
+
+        // ...but it completes the write before it exits.
         write!(stream.get_mut(), "key=k&value=v").unwrap();
         assert_eq!(Response::read_from(&mut stream).unwrap().status, 200);
         assert!(server.process.child.wait().unwrap().success());
@@ -220,28 +273,28 @@ fn sigterm_lets_an_open_request_finish() {
 }
 
 #[test]
-fn overwrites_do_not_fill_the_etcd_that_kvorum_starts() {
-    let server = Server::of(Kind::StartedEtcd, 1);
+fn an_etcd_that_kvorum_starts_compacts_overwritten_values() {
+    let server = Server::with_backend(Backend::StartedEtcd, 1);
+
+    // Write a 300 kB value (in Base64) to the same key 100 times, for a total of 30 MB.
     let body = json!({ "key": "a2V5", "value": "QUFB".repeat(100_000) }).to_string();
-    // 30 MB.
-    send_in_parallel(
-        1,
-        || server.etcd(0),
-        0..100,
-        |etcd, _| drop(etcd.fetch_ok("POST /v3/kv/put", &body)),
-    );
-    until("a compaction", || {
-        let status = server.etcd(0).fetch_json("POST /v3/maintenance/status");
-        // Etcd counts its free pages at the next write.
+    let mut etcd = server.etcd_client(0);
+    for _ in 0..100 {
+        etcd.fetch_ok("POST /v3/kv/put", &body);
+    }
+
+    wait_until("the database to shrink below 20 MB", || {
+        let status = server.etcd_client(0).fetch_json("POST /v3/maintenance/status");
+        // etcd doesn't count its free pages until the next write.
         server.client().fetch_ok("GET /set?key=small&value=1", "");
         status["dbSizeInUse"].as_str().unwrap().parse::<u64>().unwrap() < 20_000_000
     });
 }
 
 #[test]
-fn every_response_names_its_charset() {
-    for kind in KINDS {
-        let server = Server::of(kind, 1);
+fn every_response_declares_its_media_type_and_utf_8() {
+    for backend in BACKENDS {
+        let server = Server::with_backend(backend, 1);
         for (request, media_type) in [
             ("POST /set?key=city&value=K%C3%B6ln", "application/json"),
             ("GET /get?key=city", "application/json"),
@@ -253,6 +306,7 @@ fn every_response_names_its_charset() {
             ("GET /missing", "text/plain"),
         ] {
             let response = server.client().fetch(request, b"").unwrap();
+
             let expected = format!("{media_type}; charset=utf-8");
             assert_eq!(response.header("content-type"), Some(expected.as_str()), "{request}");
         }
@@ -260,15 +314,18 @@ fn every_response_names_its_charset() {
 }
 
 #[test]
-fn a_null_expectation_points_to_the_lock_recipe_and_writes_nothing() {
-    let server = Server::of(Kind::BuiltIn, 1);
+fn a_null_expected_value_is_rejected_with_a_link_to_the_lock_recipe() {
+    let server = Server::with_backend(Backend::BuiltIn, 1);
     let mut client = server.client();
 
     let request = json!({ "key": "lock", "value": "mine", "expected": null });
     let (status, body) = client.fetch_text("POST /set", &request.to_string()).unwrap();
 
     assert_eq!(status, 400);
-    assert!(body.contains("`expected`") && body.contains("docs/clients.md#a-lock"), "{body}");
-    assert!(include_str!("../../docs/clients.md").contains("\n## A lock\n"));
+    expect![""].assert_eq(&body);
     client.assert_response("GET /get?key=lock", 404, "Key not found");
+
+    // The link points to a heading that exists.
+    assert!(body.contains("docs/clients.md#a-lock"), "{body}");
+    assert!(include_str!("../../docs/clients.md").contains("\n## A lock\n"));
 }

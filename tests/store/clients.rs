@@ -13,7 +13,7 @@ use std::{fs, thread};
 use kvorum_process::system::supervisor::Process;
 use test_server::ReverseProxy;
 
-use crate::servers::{Kind, Server, TOKEN, kvorum, until};
+use crate::servers::{Backend, Server, TOKEN, kvorum, wait_until};
 
 const GUIDE: &str = include_str!("../../docs/clients.md");
 
@@ -82,13 +82,15 @@ fn the_examples_in_the_guide_work() {
         let example = language.read("content/clients/example");
         assert!(GUIDE.contains(&example) && example.contains(EXAMPLE_URL), "{example}");
 
-        let server = Server::of(Kind::BuiltIn, 1);
-        let example = example.replace(EXAMPLE_URL, &format!("http://{}", server.page));
+        let server = Server::with_backend(Backend::BuiltIn, 1);
+        let example = example.replace(EXAMPLE_URL, &format!("http://{}", server.app_address));
         let mut command = language.install(server.folder.path(), &example);
 
+        // The example explains which key it needs.
         let error = String::from_utf8(command.output().unwrap().stderr).unwrap();
         assert!(error.contains("Create the key visits before you use it."), "{error}");
 
+        // Once the keys exist, it runs to the end and releases the lock.
         create_counter_and_lock(&server);
         let output = command.output().unwrap();
         assert!(output.status.success(), "{output:?}");
@@ -102,11 +104,12 @@ fn the_examples_in_the_guide_work() {
 }
 
 #[test]
-fn the_clients_keep_a_path_prefix() {
-    let server = Server::of(Kind::BuiltIn, 1);
-    let gateway = ReverseProxy::forwarding_to(&server.page.to_string());
+fn the_clients_work_behind_a_gateway_with_a_path_prefix() {
+    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let gateway = ReverseProxy::forwarding_to(&server.app_address.to_string());
 
     for language in LANGUAGES {
+        // The prefix works with or without a trailing slash.
         for prefix in ["/kv", "/kv/"] {
             let url = format!("http://{}{prefix}", gateway.address);
             let mut command = language.install(server.folder.path(), &language.reader(&url));
@@ -114,6 +117,8 @@ fn the_clients_keep_a_path_prefix() {
             let output = command.output().unwrap();
             assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), "missing", "{output:?}");
         }
+
+        // The full example covers the other kinds of requests.
         let example = language.read("content/clients/example");
         let example = example.replace(EXAMPLE_URL, &format!("http://{}/kv", gateway.address));
         create_counter_and_lock(&server);
@@ -124,8 +129,10 @@ fn the_clients_keep_a_path_prefix() {
 
 #[test]
 fn only_the_stores_own_404_means_that_a_key_is_missing() {
-    let server = Server::of(Kind::BuiltIn, 1);
-    let gateway = ReverseProxy::forwarding_to(&server.page.to_string());
+    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let gateway = ReverseProxy::forwarding_to(&server.app_address.to_string());
+
+    // The gateway only forwards `/kv`, and sends its own 404 for any other path.
     let wrong_url = format!("http://{}/other", gateway.address);
 
     for language in LANGUAGES {
@@ -137,10 +144,10 @@ fn only_the_stores_own_404_means_that_a_key_is_missing() {
 }
 
 #[test]
-fn requests_to_this_machine_bypass_the_proxy() {
-    let server = Server::of(Kind::BuiltIn, 1);
-    let address = server.page.to_string();
-    // A gateway responds with 404 when it's used as a proxy.
+fn the_clients_ignore_http_proxy_for_a_loopback_address() {
+    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let address = server.app_address.to_string();
+    // The example fails if it uses this proxy, because a gateway responds to it with 404.
     let proxy = ReverseProxy::forwarding_to(&address);
 
     for language in LANGUAGES {
@@ -199,7 +206,7 @@ fn start_contenders(server: &Server) -> Vec<Process> {
 }
 
 /// Checks that every contender gets all of its turns alone, despite a fault partway through.
-fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
+fn assert_mutual_exclusion(mut server: Server, inject_fault: fn(&mut Server)) {
     create_counter_and_lock(&server);
     let usage = &LockUsage::default();
 
@@ -207,7 +214,7 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
         // If the test fails, dropping the contenders unblocks the threads that are reading from
         // them.
         let mut contenders = start_contenders(&server);
-        until("every increment of the counter", || {
+        wait_until("every increment of the counter", || {
             server.client().fetch_json("GET /get?key=visits")["value"]
                 == CONTENDERS.to_string().as_str()
         });
@@ -218,9 +225,9 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
             scope.spawn(move || usage.take_turns(input, output));
         }
 
-        until("the first turns", || usage.finished_turns.load(SeqCst) >= 3);
+        wait_until("the first turns", || usage.finished_turns.load(SeqCst) >= 3);
         inject_fault(&mut server);
-        until("the remaining turns", || {
+        wait_until("the remaining turns", || {
             usage.finished_turns.load(SeqCst) == CONTENDERS * TURNS_PER_CONTENDER
         });
     });
@@ -228,15 +235,15 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
 
 #[test]
 fn ten_clients_never_share_the_lock_while_the_leader_is_killed() {
-    compete_for_lock(Server::of(Kind::RunningEtcd, 3), |server| {
-        let leader = server.leader();
+    assert_mutual_exclusion(Server::with_backend(Backend::RunningEtcd, 3), |server| {
+        let leader = server.leader_index();
         drop(server.members.remove(leader));
     });
 }
 
 #[test]
 fn ten_clients_never_share_the_lock_while_the_built_in_store_crashes() {
-    compete_for_lock(Server::of(Kind::BuiltIn, 1), |server| {
+    assert_mutual_exclusion(Server::with_backend(Backend::BuiltIn, 1), |server| {
         server.process.child.kill().unwrap();
         server.process.child.wait().unwrap();
 

@@ -4,16 +4,16 @@
 //! one that's already running. Set the `ETCD` and `ETCDCTL` environment variables to the paths of
 //! the etcd executables.
 #![cfg(unix)]
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic, just like tests")]
 #![expect(clippy::disallowed_methods, reason = "real processes run in real time")]
 
 mod api;
 mod clients;
 mod hosts;
+#[cfg(target_os = "linux")]
+mod load;
 mod network;
-mod refusals;
+mod rejections;
 mod restore;
 mod servers;
 mod signals;
-#[cfg(target_os = "linux")]
-mod speed;

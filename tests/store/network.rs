@@ -12,17 +12,22 @@ use kvorum_process::system::supervisor::Process;
 use tempfile::TempDir;
 use test_server::Client;
 
-use crate::servers::{TOKEN, folder, free_address, program, start_quietly, until, with_token};
+use crate::servers::{
+    TOKEN, app_folder, client_with_token, free_address, kvorum_binary, start_quietly, wait_until,
+};
 
-const PAGE: &str = include_str!("../../docs/store.md");
+const GUIDE: &str = include_str!("../../docs/store.md");
 
 pub(crate) const HOSTS: [usize; 3] = [1, 2, 3];
 
+/// The host that runs the guide's `curl` commands.
+pub(crate) const CLIENT_HOST: usize = 4;
+
 pub(crate) struct Network {
     folder: TempDir,
-    /// The start of the namespaces' names.
+    /// The prefix of the namespaces' names, if the hosts are namespaces.
     namespaces: Option<String>,
-    /// Each address of the page, and the one that stands for it.
+    /// Each address in the guide, along with the one that the test uses in its place.
     addresses: Vec<(String, SocketAddr)>,
 }
 
@@ -38,7 +43,8 @@ impl Network {
                 addresses.push((written, real));
             }
         }
-        let folder = folder();
+
+        let folder = app_folder();
         fs::write(folder.path().join("token"), TOKEN).unwrap();
         Self { folder, namespaces, addresses }
     }
@@ -48,14 +54,14 @@ impl Network {
         self.addresses.iter().find(|(written, _)| *written == wanted).unwrap().1
     }
 
-    /// The page's command that contains these words, on a host. Host 4 is that of the clients.
+    /// Finds the command in the guide that contains `words`, and prepares it to run on `host`.
     pub(crate) fn command(&self, host: usize, words: &str) -> Command {
         self.command_with_flags(host, words, "")
     }
 
     pub(crate) fn command_with_flags(&self, host: usize, words: &str, flags: &str) -> Command {
-        let page = PAGE.replace("\\\n", "");
-        let line = page
+        let guide = GUIDE.replace("\\\n", "");
+        let line = guide
             .lines()
             .find(|line| line.starts_with("    ") && line.contains(words))
             .expect(words);
@@ -63,22 +69,26 @@ impl Network {
         for (written, real) in &self.addresses {
             line = line.replace(written, &real.to_string());
         }
+
         let mut command = Command::new("env");
         if let Some(name) = &self.namespaces {
             command.args(["ip", "netns", "exec", &format!("{name}{host}")]);
         } else if line.contains("--listen ") {
             line += " --port 0";
         }
+
         let script = format!(
             r#"kvorum() {{ exec "$KVORUM" "$@"; }}; etcd() {{ exec "$ETCD" "$@"; }}
             etcdctl() {{ "${{ETCDCTL:?}}" "$@"; }}; {line}"#
         );
         command.args(["sh", "-c", &script]).current_dir(self.folder.path());
-        command.env("KVORUM", program()).env("no_proxy", "*");
+        command.env("KVORUM", kvorum_binary()).env("no_proxy", "*");
         command
     }
 
-    pub(crate) fn output(&self, host: usize, words: &str) -> String {
+    /// Runs the guide's command that contains `words`, asserts that it succeeds, and returns its
+    /// output.
+    pub(crate) fn run(&self, host: usize, words: &str) -> String {
         let output = self.command(host, words).output().unwrap();
         assert!(output.status.success(), "{words}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
@@ -97,7 +107,7 @@ impl Network {
     }
 
     pub(crate) fn wait_for_health(&self, host: usize, port: u16) {
-        until("a healthy host", || {
+        wait_until("a healthy host", || {
             Client::new(self.address(host, port)).fetch_status("GET /health") == 200
         });
     }
@@ -109,15 +119,17 @@ impl Network {
             assert!(Command::new("ip").args(arguments.split(' ')).status().unwrap().success());
             return;
         }
+
         for process in processes {
             process.set_paused(!is_up).unwrap();
         }
     }
 
-    pub(crate) fn leader(&self) -> usize {
+    pub(crate) fn leader_host(&self) -> usize {
         let mut leader = None;
-        until("a leader", || {
-            let cluster = with_token(self.address(1, 8080), TOKEN).fetch_json("GET /cluster");
+        wait_until("a leader", || {
+            let cluster =
+                client_with_token(self.address(1, 8080), TOKEN).fetch_json("GET /cluster");
             leader = HOSTS.into_iter().find(|host| cluster["leader"] == format!("n{host}"));
             leader.is_some()
         });
@@ -125,18 +137,21 @@ impl Network {
     }
 }
 
+/// Follows the guide to delete host 3's data and have it rejoin as a new member.
 pub(crate) fn replace_third_member(network: &Network) -> Process {
-    network.output(3, "rm -rf etcd3");
-    let members = network.output(3, "member list");
+    network.run(3, "rm -rf etcd3");
+    let members = network.run(3, "member list");
     let line = members.lines().find(|line| line.contains("host3")).unwrap();
     let (id, _) = line.split_once(',').unwrap();
+
     for words in ["member remove", "member add"] {
-        // Etcd refuses a change for five seconds after a member's return.
-        until(words, || {
+        // etcd rejects membership changes for five seconds after a member reconnects.
+        wait_until(words, || {
             let output = network.command(3, words).env("ID", id).output().unwrap();
             println!("{words}: {output:?}");
             output.status.success()
         });
     }
+
     start_quietly(&mut network.command(3, "--initial-cluster-state existing"))
 }

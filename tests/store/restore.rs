@@ -5,17 +5,19 @@ use serde_json::json;
 use test_server::Client;
 
 use crate::network::{HOSTS, Network, replace_third_member};
-use crate::servers::{TOKEN, start_quietly, until, with_token};
+use crate::servers::{TOKEN, client_with_token, start_quietly, wait_until};
 
 const ROOT_LOGIN: &str = "root:open";
 
 fn client(network: &Network, host: usize) -> Client {
-    with_token(network.address(host, 8080), TOKEN)
+    client_with_token(network.address(host, 8080), TOKEN)
 }
 
 /// Retries a write, because a busy machine can cause an election at any time.
 fn set(client: &mut Client, key: &str, value: &str) {
-    until("a write", || client.fetch_status(&format!("POST /set?key={key}&value={value}")) == 200);
+    wait_until("a write", || {
+        client.fetch_status(&format!("POST /set?key={key}&value={value}")) == 200
+    });
 }
 
 fn start_members(network: &Network) -> Vec<Process> {
@@ -26,8 +28,8 @@ fn start_members(network: &Network) -> Vec<Process> {
 fn restore_snapshot(network: &Network, members: Vec<Process>) -> Vec<Process> {
     drop(members);
     for host in HOSTS {
-        network.output(host, "mv etcd$N");
-        network.output(host, "snapshot restore");
+        network.run(host, "mv etcd$N");
+        network.run(host, "snapshot restore");
     }
     start_members(network)
 }
@@ -57,6 +59,7 @@ fn a_gateway_logs_in_again_after_a_restore() {
         gateway
     };
 
+    // Take a snapshot of a cluster that requires a login and has one key.
     network.wait_for_health(1, 2379);
     enable_authentication(&network);
     let _first_gateway = start_gateway(1);
@@ -88,6 +91,7 @@ fn a_gateway_finds_a_replaced_member_after_a_restore() {
     let _gateway = network.start_kvorum(1);
     let mut client = client(&network, 1);
 
+    // Replace the third member, n3, with a new one, n4.
     drop(members.pop());
     members.push(replace_third_member(&network));
     network.wait_for_health(3, 2379);
@@ -96,13 +100,15 @@ fn a_gateway_finds_a_replaced_member_after_a_restore() {
     drop(members);
     let members = start_members(&network);
     set(&mut client, "city", "Oslo");
-    until("the new member", || client.fetch_status("GET /get?key=city&from=n4") == 200);
+    wait_until("the new member", || client.fetch_status("GET /get?key=city&from=n4") == 200);
 
-    network.output(1, "snapshot save");
+    // Take a snapshot, overwrite the key, and restore the snapshot.
+    network.run(1, "snapshot save");
     set(&mut client, "city", "Rome");
     let _members = restore_snapshot(&network, members);
 
-    until("the original member", || client.fetch_status("GET /get?key=city&from=n3") == 200);
+    // The gateway reaches n3 again, and it can both read and write.
+    wait_until("the original member", || client.fetch_status("GET /get?key=city&from=n3") == 200);
     client.assert_response("GET /get?key=city", 200, "Oslo");
     set(&mut client, "city", "Lima");
 }
@@ -113,11 +119,13 @@ fn a_copy_of_a_running_stores_journal_is_a_complete_backup() {
     let server = start_quietly(&mut network.command(1, "kvorum --data my-store --listen"));
     set(&mut client(&network, 1), "city", "Oslo");
 
-    network.output(1, "mkdir my-backup");
-    network.output(1, "cp my-store/run.journal");
+    // Copy the journal while the server is running, and then overwrite the key.
+    network.run(1, "mkdir my-backup");
+    network.run(1, "cp my-store/run.journal");
     set(&mut client(&network, 1), "city", "Rome");
     drop(server);
 
+    // A server that starts from the copy has the earlier value.
     let flags = "--listen 10.0.0.1:8080 --token-file token";
     let _server = start_quietly(&mut network.command_with_flags(1, "--data my-backup", flags));
     network.wait_for_health(1, 8080);

@@ -1,4 +1,5 @@
-//! Starts the processes of Kvorum and etcd. Dropping one kills it.
+//! Starts Kvorum and etcd processes, which are killed when they're dropped. The benchmarks in
+//! `tests/bench/store_speed` use this file too.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
@@ -16,21 +17,25 @@ use test_server::Client;
 pub(crate) const TOKEN: &str = "open-sesame";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum Backend {
     BuiltIn,
+    /// An etcd cluster that Kvorum starts.
     StartedEtcd,
+    /// An etcd cluster that's already running when Kvorum connects to it.
     RunningEtcd,
 }
 
-pub(crate) const KINDS: [Kind; 3] = [Kind::BuiltIn, Kind::StartedEtcd, Kind::RunningEtcd];
+pub(crate) const BACKENDS: [Backend; 3] =
+    [Backend::BuiltIn, Backend::StartedEtcd, Backend::RunningEtcd];
 
-/// The benchmark names an optimized program.
-pub(crate) fn program() -> String {
+/// The benchmarks set `KVORUM_PROGRAM` to select an optimized binary.
+pub(crate) fn kvorum_binary() -> String {
     env::var("KVORUM_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_kvorum").into())
 }
 
-/// A folder in which Kvorum finds a page, and the file `token` as an editor on Windows saves it.
-pub(crate) fn folder() -> TempDir {
+/// Creates a folder with a minimal app and a `token` file. The file has a byte order mark and a
+/// CRLF, as if it had been saved on Windows.
+pub(crate) fn app_folder() -> TempDir {
     let folder = TempDir::new().unwrap();
     fs::create_dir(folder.path().join("dist")).unwrap();
     let page = r#"<meta name="kvorum-hub" content="none">"#;
@@ -40,28 +45,30 @@ pub(crate) fn folder() -> TempDir {
 }
 
 pub(crate) fn kvorum(folder: &Path, arguments: &str) -> Command {
-    let mut command = Command::new(program());
+    let mut command = Command::new(kvorum_binary());
     command.args(arguments.split_whitespace()).current_dir(folder).env_remove("KVORUM_TOKEN");
     command
 }
 
-pub(crate) fn with_token(address: SocketAddr, token: &str) -> Client {
+pub(crate) fn client_with_token(address: SocketAddr, token: &str) -> Client {
     Client::new(address).with_header("authorization", &format!("Bearer {token}"))
 }
 
 #[track_caller]
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < Duration::from_secs(90), "waited in vain for {what}");
+    while !condition() {
+        assert!(began.elapsed() < Duration::from_secs(90), "timed out waiting for {what}");
         thread::sleep(Duration::from_millis(50));
     }
 }
 
-/// Its port is below those of outgoing connections, so it is still free when its process restarts.
+/// Returns an unused address. Its port is below the ephemeral range, so an outgoing connection
+/// can't take it while a server restarts.
 pub(crate) fn free_address() -> SocketAddr {
     static TRIED: AtomicU16 = AtomicU16::new(0);
     loop {
+        // Test processes that run at the same time usually get different blocks of 200 ports.
         let port =
             10_000 + (process::id() % 30) as u16 * 200 + TRIED.fetch_add(1, Ordering::Relaxed);
         if TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
@@ -70,7 +77,7 @@ pub(crate) fn free_address() -> SocketAddr {
     }
 }
 
-/// A member of an etcd that Kvorum has not started.
+/// A member of an etcd cluster that the test starts, rather than Kvorum.
 pub(crate) struct Member {
     pub(crate) process: Process,
     pub(crate) address: SocketAddr,
@@ -78,8 +85,8 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    /// Starts the members `m1`, `m2` and so on.
-    pub(crate) fn cluster(size: usize, flags: &str) -> Vec<Self> {
+    /// Starts members named `m1`, `m2`, and so on, and waits until they're healthy.
+    pub(crate) fn start_cluster(size: usize, flags: &str) -> Vec<Self> {
         let peers: Vec<_> =
             (1..=size).map(|number| format!("m{number}=http://{}", free_address())).collect();
         let start = |peer: &String| {
@@ -91,13 +98,14 @@ impl Member {
                  --advertise-client-urls http://{address} {flags}",
                 peers.join(",")
             );
-            let mut command = Command::new(env::var_os("ETCD").expect("$ETCD names the program"));
+            let mut command = Command::new(env::var_os("ETCD").expect("$ETCD should be set"));
             command.args(flags.split_whitespace()).current_dir(folder.path());
             Self { process: start_quietly(&mut command), address, _folder: folder }
         };
+
         let members: Vec<_> = peers.iter().map(start).collect();
         for member in &members {
-            until("etcd", || Client::new(member.address).fetch_status("GET /health") == 200);
+            wait_until("etcd", || Client::new(member.address).fetch_status("GET /health") == 200);
         }
         members
     }
@@ -114,23 +122,26 @@ pub(crate) fn start_quietly(command: &mut Command) -> Process {
     Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap()
 }
 
-/// A Kvorum with `--listen`.
+/// A Kvorum server that was started with `--listen`.
 pub(crate) struct Server {
     pub(crate) process: test_server::Server,
+    /// Serves only the store, and requires the token.
     pub(crate) address: SocketAddr,
-    pub(crate) page: SocketAddr,
+    /// Serves both the app and the store, without a token.
+    pub(crate) app_address: SocketAddr,
+    /// This is empty unless the backend is [`Backend::RunningEtcd`].
     pub(crate) members: Vec<Member>,
     pub(crate) folder: TempDir,
 }
 
 impl Server {
-    /// `size` is the number of etcd's members.
-    pub(crate) fn of(kind: Kind, size: usize) -> Self {
-        println!("{kind:?}");
-        match kind {
-            Kind::BuiltIn => Self::start("--data data"),
-            Kind::StartedEtcd => Self::start(&format!("etcd {size} --fast --data data")),
-            Kind::RunningEtcd => Self::in_front_of(Member::cluster(size, "")),
+    /// Starts a server. `size` is the number of etcd members, so the built-in cluster ignores it.
+    pub(crate) fn with_backend(backend: Backend, size: usize) -> Self {
+        println!("{backend:?}");
+        match backend {
+            Backend::BuiltIn => Self::start("--data data"),
+            Backend::StartedEtcd => Self::start(&format!("etcd {size} --fast --data data")),
+            Backend::RunningEtcd => Self::in_front_of(Member::start_cluster(size, "")),
         }
     }
 
@@ -143,26 +154,29 @@ impl Server {
     }
 
     pub(crate) fn start(arguments: &str) -> Self {
-        let (folder, page) = (folder(), free_address());
+        let folder = app_folder();
+        let app_address = free_address();
         let arguments = format!(
             "{arguments} --port {} --listen {} --token-file token",
-            page.port(),
+            app_address.port(),
             free_address()
         );
+
         let mut process =
             test_server::Server::start(kvorum(folder.path(), &arguments).arg("--with-parent"));
         let address = process.wait_for_address_after("the store at http://");
-        let server = Self { address, process, page, members: Vec::new(), folder };
-        until("a healthy store", || server.client().fetch_status("GET /health") == 200);
+
+        let server = Self { address, process, app_address, members: Vec::new(), folder };
+        wait_until("a healthy store", || server.client().fetch_status("GET /health") == 200);
         server
     }
 
     pub(crate) fn client(&self) -> Client {
-        with_token(self.address, TOKEN)
+        client_with_token(self.address, TOKEN)
     }
 
-    /// The leader's place among the members.
-    pub(crate) fn leader(&self) -> usize {
+    /// The leader's index in the list of nodes.
+    pub(crate) fn leader_index(&self) -> usize {
         let cluster = self.client().fetch_json("GET /cluster");
         cluster["nodes"]
             .as_array()
@@ -172,10 +186,10 @@ impl Server {
             .unwrap()
     }
 
-    /// A client of a member's own JSON API.
-    pub(crate) fn etcd(&self, place: usize) -> Client {
+    /// Returns a client for a member's own JSON API, which bypasses Kvorum.
+    pub(crate) fn etcd_client(&self, index: usize) -> Client {
         let cluster = self.client().fetch_json("GET /cluster");
-        let url = cluster["nodes"][place]["address"].as_str().unwrap();
+        let url = cluster["nodes"][index]["address"].as_str().unwrap();
         Client::from_url(url)
     }
 }

@@ -1,4 +1,4 @@
-//! What happens to a server when its terminal is closed.
+//! Tests how a server handles SIGHUP, which it receives when its terminal is closed.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,12 +6,19 @@ use std::process::Command;
 use test_server::{Client, Server};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::servers::{folder, program};
+use crate::servers::{app_folder, kvorum_binary};
 
 /// Starts a store through `launcher`, and returns it once it has acknowledged a write.
 fn start_store(launcher: &str, folder: &Path) -> (Server, Client) {
     let mut command = Command::new(launcher);
-    command.arg(program()).args(["--no-open", "--with-parent", "--port", "0", "--data", "data"]);
+    command.arg(kvorum_binary()).args([
+        "--no-open",
+        "--with-parent",
+        "--port",
+        "0",
+        "--data",
+        "data",
+    ]);
     let mut server = Server::start(command.current_dir(folder));
 
     let url = server.wait_for_line(|line| Some(line.split_once("runs at ")?.1.to_string()));
@@ -31,7 +38,7 @@ async fn sighup_stops_the_server_cleanly() {
     // catch is reset to its default instead.
     let _hangups = signal(SignalKind::hangup()).unwrap();
 
-    let folder = folder();
+    let folder = app_folder();
     let (mut server, _client) = start_store("env", folder.path());
 
     send_sighup(&server);
@@ -41,7 +48,7 @@ async fn sighup_stops_the_server_cleanly() {
 
 #[test]
 fn a_server_that_was_started_with_nohup_ignores_sighup() {
-    let folder = folder();
+    let folder = app_folder();
     let (server, mut client) = start_store("nohup", folder.path());
 
     send_sighup(&server);

@@ -1,4 +1,4 @@
-//! A member that stops leaves its data behind for the next start, but no process or open port.
+//! Tests that a stopped member leaves its data for the next start, but no process or open port.
 
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
@@ -13,15 +13,18 @@ use tempfile::TempDir;
 use test_server::Server;
 use tokio::time::{sleep, timeout};
 
-use crate::{options, port, run, start};
+use crate::support::{default_options, member_port, run, start_cluster};
 
-async fn until(what: &str, holds: impl Fn() -> bool) {
+async fn wait_until(what: &str, condition: impl Fn() -> bool) {
     let waiting = async {
-        while !holds() {
+        while !condition() {
             sleep(Duration::from_millis(20)).await;
         }
     };
-    assert!(timeout(Duration::from_secs(60), waiting).await.is_ok(), "waited in vain for {what}");
+    assert!(
+        timeout(Duration::from_secs(60), waiting).await.is_ok(),
+        "timed out waiting for {what}"
+    );
 }
 
 fn is_open(port: u16) -> bool {
@@ -30,7 +33,7 @@ fn is_open(port: u16) -> bool {
 
 /// Writes a script that runs etcd as its child, so that a signal to the script alone does not reach
 /// etcd.
-fn wrapper(folder: &Path) -> PathBuf {
+fn write_wrapper_script(folder: &Path) -> PathBuf {
     let file = folder.join("etcd");
     fs::write(&file, "#!/bin/sh\n\"$ETCD\" \"$@\"\nexit $?\n").expect("a file");
     fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).expect("our own file");
@@ -38,84 +41,99 @@ fn wrapper(folder: &Path) -> PathBuf {
 }
 
 /// A command that starts a server for the cluster in `data`, with a minimal app in `folder`.
-fn hub_command(folder: &Path, data: &Path) -> Command {
+fn server_command(folder: &Path, data: &Path) -> Command {
     let page = r#"<meta name="kvorum-hub" content="none">"#;
     fs::write(folder.join("index.html"), page).expect("a file");
     let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
     command.arg("--page").arg(folder);
-    command.arg("--etcd").arg(wrapper(folder)).arg("--data").arg(data);
+    command.arg("--etcd").arg(write_wrapper_script(folder)).arg("--data").arg(data);
     command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]);
     command
 }
 
 #[tokio::test]
-async fn the_server_says_when_it_resumes_a_stored_cluster() {
-    for is_new in [false, true] {
-        let (folder, data) = (TempDir::new().unwrap(), TempDir::new().unwrap());
-        let first = Server::start(&mut hub_command(folder.path(), data.path()));
-        let listens = |node| port(data.path(), node, "peer").is_some_and(is_open);
+async fn the_server_reports_resuming_a_stored_cluster_unless_given_new() {
+    for has_new_flag in [false, true] {
+        // Run a server just long enough for it to store a cluster.
+        let folder = TempDir::new().unwrap();
+        let data = TempDir::new().unwrap();
+        let first = Server::start(&mut server_command(folder.path(), data.path()));
+        let is_listening = |node| member_port(data.path(), node, "peer").is_some_and(is_open);
         let members = ["1", "2", "3"];
-        until("the start of etcd", || members.into_iter().all(listens)).await;
-        until("n1's data", || data.path().join("n1").exists()).await;
+        wait_until("etcd to start", || members.into_iter().all(is_listening)).await;
+        wait_until("n1's data", || data.path().join("n1").exists()).await;
         drop(first);
-        until("the end of etcd", || !members.into_iter().any(listens)).await;
+        wait_until("etcd to stop", || !members.into_iter().any(is_listening)).await;
 
-        let mut second =
-            Server::start(hub_command(folder.path(), data.path()).args(is_new.then_some("--new")));
+        // Start another server on that data, and collect its output up to the last line.
+        let mut second = Server::start(
+            server_command(folder.path(), data.path()).args(has_new_flag.then_some("--new")),
+        );
         let mut output = String::new();
         second.wait_for_line(|line| {
             output.push_str(line);
             line.contains("Ctrl-C").then_some(())
         });
-        assert_eq!(output.contains("Resuming the stored cluster"), !is_new, "{output}");
+
+        assert_eq!(output.contains("Resuming the stored cluster"), !has_new_flag, "{output}");
     }
 }
 
 #[tokio::test]
-async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
+async fn killing_kvorum_stops_an_etcd_that_runs_under_a_wrapper_script() {
     let folder = TempDir::new().unwrap();
     let data = folder.path().join("data");
-    let kvorum = Server::start(&mut hub_command(folder.path(), &data));
-    let listens = || port(&data, "1", "peer").is_some_and(is_open);
-    until("the start of n1", listens).await;
+    let kvorum = Server::start(&mut server_command(folder.path(), &data));
+    let is_listening = || member_port(&data, "1", "peer").is_some_and(is_open);
+    wait_until("n1 to start", is_listening).await;
+
     drop(kvorum);
-    until("the end of n1", || !listens()).await;
+
+    wait_until("n1 to stop", || !is_listening()).await;
 }
 
 #[tokio::test]
-async fn a_kill_reaches_etcd_through_its_wrapper() {
-    let (programs, folder) = (TempDir::new().unwrap(), TempDir::new().unwrap());
-    let executable = EtcdExecutable::from_path(&wrapper(programs.path())).await.unwrap();
+async fn killing_a_node_stops_an_etcd_that_runs_under_a_wrapper_script() {
+    let programs = TempDir::new().unwrap();
+    let folder = TempDir::new().unwrap();
+    let executable =
+        EtcdExecutable::from_path(&write_wrapper_script(programs.path())).await.unwrap();
     let cluster =
-        Cluster::start(Options { executable, ..options(&folder, 1).await }).await.unwrap();
-    let peer = port(folder.path(), "1", "peer").unwrap();
+        Cluster::start(Options { executable, ..default_options(&folder, 1).await }).await.unwrap();
+    let peer_port = member_port(folder.path(), "1", "peer").unwrap();
+
     run(&cluster, "wait leader\nkill n1").await.unwrap();
-    until("the end of n1", || !is_open(peer)).await;
+
+    wait_until("n1 to stop", || !is_open(peer_port)).await;
     cluster.shut_down().await;
 }
 
 #[tokio::test]
-async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
-    let (folder, cluster) = start(1).await;
+async fn the_proxy_of_a_rejected_or_removed_member_stops_listening() {
+    let (folder, cluster) = start_cluster(1).await;
     run(&cluster, "wait leader\nadd n2 learner\nwait until learners n2").await.unwrap();
-    // Etcd allows only one learner. The second has its ports only while etcd is being asked.
-    let gate = async {
+
+    // etcd allows only one learner, so it rejects n3. The port of n3's proxy is listed only while
+    // that request is pending, so we have to poll for it at the same time.
+    let find_port = async {
         loop {
-            match port(folder.path(), "3", "gate") {
-                Some(gate) => break gate,
+            match member_port(folder.path(), "3", "gate") {
+                Some(port) => break port,
                 None => tokio::task::yield_now().await,
             }
         }
     };
-    let gate = timeout(Duration::from_secs(60), gate);
-    let (added, refused) = tokio::join!(run(&cluster, "add n3 learner"), gate);
-    let (error, refused) = (format!("{:#}", added.unwrap_err()), refused.unwrap());
+    let find_port = timeout(Duration::from_secs(60), find_port);
+    let (result, n3_port) = tokio::join!(run(&cluster, "add n3 learner"), find_port);
+    let error = format!("{:#}", result.unwrap_err());
+    let n3_port = n3_port.unwrap();
     assert!(error.contains("too many learner"), "{error}");
-    until("the end of n3's proxy", || !is_open(refused)).await;
+    wait_until("n3's proxy to stop", || !is_open(n3_port)).await;
 
-    let removed = port(folder.path(), "2", "gate").unwrap();
-    assert!(is_open(removed));
+    // Removing n2 closes its proxy too.
+    let n2_port = member_port(folder.path(), "2", "gate").unwrap();
+    assert!(is_open(n2_port));
     run(&cluster, "remove n2").await.unwrap();
-    until("the end of n2's proxy", || !is_open(removed)).await;
+    wait_until("n2's proxy to stop", || !is_open(n2_port)).await;
     cluster.shut_down().await;
 }

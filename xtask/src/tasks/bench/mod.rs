@@ -282,19 +282,31 @@ fn app_startup(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     run_benchmark(command.env("KVORUM_CASE", "starting"))
 }
 
-/// Returns a command that runs the server tests that match `names`, one at a time, against the
-/// optimized binary.
-fn server_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
-    // The tests pass the server's flags, which the binary accepts when it's named `hub`.
+/// Copies the optimized binary to a file named `hub`, and returns its path. The server's tests and
+/// benchmarks pass the server's flags, which the binary accepts under that name.
+fn optimized_server(toolbox: &Toolbox) -> Result<PathBuf> {
     let binary = optimized_binary(toolbox)?;
     let folder = toolbox.target_folder()?.join("archive");
     let hub = folder.join(format!("hub{EXE_SUFFIX}"));
     fs::create_dir_all(folder)?;
     fs::copy(&binary, &hub)?;
+    Ok(hub)
+}
 
+/// Returns a command that runs the server tests that match `name`, one at a time, against the
+/// optimized binary.
+fn server_tests(toolbox: &Toolbox, name: &str) -> Result<Command> {
     let mut command = test_extended(toolbox)?;
-    command.args(["--test", "hub", "--", "--nocapture", "--test-threads", "1"]).args(names);
-    command.env("KVORUM_HUB_PROGRAM", hub);
+    command.args(["--test", "hub", "--", "--nocapture", "--test-threads", "1", name]);
+    command.env("KVORUM_HUB_PROGRAM", optimized_server(toolbox)?);
+    Ok(command)
+}
+
+/// Returns the command that runs one of the measurements in `crates/cli/benches/server`. It uses
+/// the test profile, so that it can reuse the tests' build.
+fn server_measurement(toolbox: &Toolbox, name: &str) -> Result<Command> {
+    let mut command = test_extended(toolbox)?;
+    command.args(["--quiet", "--bench", "server", "--", name]);
     Ok(command)
 }
 
@@ -361,11 +373,9 @@ fn monkey_responsiveness(toolbox: &Toolbox, browser: &Browser) -> Result<Report>
 }
 
 /// Measures the latency that Kvorum's server adds in front of a real etcd cluster. The server runs
-/// unoptimized inside the test, so the result is an upper bound.
+/// unoptimized inside the benchmark, so the result is an upper bound.
 fn etcd_proxy_overhead(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = test_extended(toolbox)?;
-    command.args(["--test", "etcd"]);
-    command.args(["measured", "--", "--nocapture", "--test-threads", "1"]);
+    let mut command = server_measurement(toolbox, "etcd-proxy")?;
     command.env("ETCD", toolbox.find_executable("etcd")?);
     run_benchmark(&mut command)
 }
@@ -373,26 +383,30 @@ fn etcd_proxy_overhead(toolbox: &Toolbox) -> Result<Report> {
 /// Runs the class load test, which measures the load on the server and how long participants wait
 /// to see the host's actions.
 fn class_load(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = server_tests(toolbox, &["sixty"])?;
+    let mut command = server_tests(toolbox, "sixty")?;
     command.env("KVORUM_CLASS_SECONDS", "300");
     run_benchmark(&mut command)
 }
 
-/// Runs the server's `--data` tests, which check the history across crashes and measure write
-/// throughput and startup time.
+/// Checks the history of a server with `--data` across crashes, and measures its write throughput
+/// and startup time.
 fn persistent_storage(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = server_tests(toolbox, &["crashes", "data_speed"])?;
-    let sizes = [
-        ("KVORUM_KILLS", "200"),
-        ("KVORUM_REQUESTS", "100000"),
-        ("KVORUM_KEYS", "10000"),
-        ("KVORUM_IDLE_MINUTES", "1440"),
-    ];
-    run_benchmark(command.envs(sizes))
+    let mut text = capture_output(server_tests(toolbox, "crashes")?.env("KVORUM_KILLS", "200"))?;
+
+    if cfg!(target_os = "linux") {
+        let mut command = server_measurement(toolbox, "data-folder")?;
+        command.env("KVORUM_HUB_PROGRAM", optimized_server(toolbox)?);
+        text += &capture_output(command.envs([
+            ("KVORUM_REQUESTS", "100000"),
+            ("KVORUM_KEYS", "10000"),
+            ("KVORUM_IDLE_MINUTES", "1440"),
+        ]))?;
+    }
+    parse_results(&text)
 }
 
 /// Combines the results of `tests/bench/store.rs`, `tests/bench/catch_up.rs`, and
-/// `tests/store/speed.rs`.
+/// `tests/bench/store_speed`.
 fn store_performance(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     let program = optimized_binary(toolbox)?;
     let mut text = capture_output(
@@ -402,12 +416,12 @@ fn store_performance(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
         text += &capture_output(
             browser_measurement(toolbox, browser, "catch-up")?.env("KVORUM_PROGRAM", &program),
         )?;
-    }
 
-    let mut command = test_extended(toolbox)?;
-    command.args(["--test", "store", "speed::", "--", "--nocapture", "--test-threads", "1"]);
-    command.env("KVORUM_PROGRAM", program).env("KVORUM_REQUESTS", "100000");
-    text += &capture_output(command.env("ETCD", toolbox.find_executable("etcd")?))?;
+        let mut command = test_extended(toolbox)?;
+        command.args(measurement_arguments("store-speed"));
+        command.env("KVORUM_PROGRAM", program).env("KVORUM_REQUESTS", "100000");
+        text += &capture_output(command.env("ETCD", toolbox.find_executable("etcd")?))?;
+    }
     parse_results(&text)
 }
 

@@ -1,0 +1,67 @@
+//! Runs scripts on etcd.
+
+use std::fs;
+
+use kvorum_playground::ViewSource;
+use kvorum_process::live::LiveCluster;
+use kvorum_trace::{Observation, Source, format};
+use suites::incidents;
+use test_support::folder::list_entries;
+use test_support::sweep;
+
+use crate::support::{run, start_cluster};
+
+/// `tests/cli/scripts.rs` runs the same scripts on a simulated cluster.
+#[tokio::test]
+async fn the_shared_scripts_pass_on_etcd() {
+    let files = list_entries(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/real"));
+    assert!(files.len() > 10);
+
+    for file in sweep::sample(2, files) {
+        let (_folder, cluster) = start_cluster(3).await;
+
+        let result = run(&cluster, &fs::read_to_string(&file).unwrap()).await;
+        assert!(result.is_ok(), "{}: {:#}", file.display(), result.unwrap_err());
+        cluster.shut_down().await;
+
+        // The saved trace also replays without a violation.
+        let mut observation = Observation::new(Source::File);
+        observation.hear(format::read(&cluster.journal().trace()).unwrap());
+        let is_sound = observation.verdicts().iter().all(|verdict| verdict.broken.is_none());
+        assert!(is_sound, "{}", file.display());
+    }
+}
+
+#[test]
+fn the_incident_scripts_pass_on_etcd() {
+    incidents::real::assert_all_pass(
+        incidents::Engine::Etcd,
+        env!("CARGO_BIN_EXE_headless"),
+        "etcd",
+        env!("CARGO_TARGET_TMPDIR"),
+    );
+}
+
+/// No entry follows the snapshot, so Kvorum can't rely on a change in the member's applied index.
+#[tokio::test]
+async fn a_store_restored_from_a_snapshot_is_visible_without_another_write() {
+    let (_folder, cluster) = start_cluster(3).await;
+
+    let script = "wait leader
+        transfer n1
+        wait until leader n1
+        set color red
+        wait agree
+        # n3 misses so many writes that it needs a snapshot.
+        pause n3
+        cut n1 -> n3
+        repeat 60 { set color blue via n1; set color green via n1 }
+        resume n3
+        wait 600ms
+        heal
+        wait until value color green on n3
+        wait agree";
+    run(&cluster, script).await.unwrap();
+
+    cluster.shut_down().await;
+}

@@ -1,0 +1,156 @@
+//! Tests that a request that can't be served gets a clear error and has no hidden effects.
+
+use expect_test::expect;
+use serde_json::json;
+use test_server::Client;
+
+use crate::servers::{Backend, Member, Server, app_folder, kvorum, wait_until};
+
+/// Sends a request, asserts that it fails with this status, and returns the error message.
+#[track_caller]
+fn fetch_error(client: &mut Client, request: &str, expected_status: u16) -> String {
+    let (status, body) = client.fetch_text(request, "").unwrap();
+    assert_eq!(status, expected_status, "{request}: {body}");
+    body
+}
+
+#[test]
+fn listening_on_a_public_address_requires_a_valid_token() {
+    let folder = app_folder();
+    for command in ["", "etcd --data data", "etcd --endpoints 127.0.0.1:1"] {
+        for (flags, expected_error) in [
+            ("", "so the store needs a token"),
+            ("--token-file missing", "missing: can't be read"),
+            ("--token-file dist/index.html", "must contain a token"),
+        ] {
+            // This address is reserved for documentation, so a broken check couldn't open a port.
+            let mut kvorum =
+                kvorum(folder.path(), &format!("{command} --listen 192.0.2.1:8080 {flags}"));
+            let output = kvorum.env("KVORUM_TOKEN", "").output().unwrap();
+
+            let error = String::from_utf8_lossy(&output.stderr);
+            assert_eq!(output.status.code(), Some(2), "{error}");
+            assert!(error.contains(expected_error), "{error}");
+        }
+    }
+}
+
+/// Other etcd clients can store data that Kvorum doesn't support.
+#[test]
+fn oversized_or_binary_data_in_etcd_is_reported_instead_of_converted() {
+    let server = Server::with_backend(Backend::RunningEtcd, 1);
+    let etcd = &server.members[0];
+    let mut client = server.client();
+
+    // A value that's over Kvorum's size limit can't be read.
+    etcd.put(b"long", &vec![b'x'; 70_000]);
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /get?key=long", 422));
+
+    // A binary value doesn't match its lossy conversion to UTF-8, and it can't be read or dumped.
+    etcd.put(b"logo", b"\x89PNG");
+    let compare_and_swap = "GET /set?key=logo&value=1&expected=%EF%BF%BDPNG";
+    expect![""].assert_eq(&fetch_error(&mut client, compare_and_swap, 409));
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /get?key=logo", 422));
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /dump", 422));
+
+    // A binary key breaks only the listings that include it.
+    etcd.put(b"z\xff", b"1");
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /keys", 422));
+    assert_eq!(client.fetch_json("GET /keys?prefix=l"), json!({ "keys": ["logo", "long"] }));
+}
+
+#[test]
+fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
+    let limits = "--max-request-bytes 20000 --quota-backend-bytes 200000";
+    let server = Server::in_front_of(Member::start_cluster(1, limits));
+    let mut client = server.client();
+    let write_request = |bytes| format!("GET /set?key=k&value={}", "x".repeat(bytes));
+
+    // A request that's too large writes nothing.
+    client.assert_response(&write_request(30_000), 413, "--max-request-bytes");
+    client.assert_response("GET /get?key=k", 404, "Key not found");
+
+    // Once the database is full, even tiny writes fail, but reads still work.
+    wait_until("a full database", || client.fetch_status(&write_request(15_000)) != 200);
+    client.assert_response(&write_request(1), 507, "etcdctl alarm disarm");
+    client.assert_response("GET /get?key=k", 200, "xx");
+
+    // The health check reports etcd's alarm.
+    wait_until("the alarm", || client.fetch_ok("GET /cluster", "").contains("NOSPACE"));
+    let alarm = "the NOSPACE alarm and is rejecting writes. Compact";
+    client.assert_response("GET /health", 503, alarm);
+}
+
+#[test]
+fn a_read_only_server_that_knows_only_a_follower_still_identifies_the_leader() {
+    let full_server = Server::with_backend(Backend::RunningEtcd, 3);
+    full_server.client().fetch_ok("GET /set?key=k&value=1", "");
+    let leader = full_server.leader_index();
+    let follower = (leader + 1) % 3;
+    let other_follower = (leader + 2) % 3;
+
+    let endpoint = full_server.members[follower].address;
+    let read_only_server = Server::start(&format!("etcd --endpoints {endpoint}"));
+    let mut client = read_only_server.client();
+
+    // The follower reveals the leader and its term, but not the third member's state.
+    assert_eq!(read_only_server.leader_index(), leader);
+    let nodes = &client.fetch_json("GET /cluster")["nodes"];
+    assert_eq!(nodes[leader]["state"], "leader");
+    assert_eq!(nodes[follower]["state"], "follower");
+    assert_eq!(nodes[other_follower]["state"], "unknown");
+    assert_eq!(nodes[leader]["term"], nodes[follower]["term"]);
+
+    // The server was started without `--write`, so it can only read.
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /set?key=k&value=2", 403));
+    assert_eq!(client.fetch_json("GET /get?key=k")["value"], "1");
+}
+
+#[test]
+fn without_a_majority_writes_fail_and_the_missing_members_are_reported() {
+    let mut server = Server::with_backend(Backend::RunningEtcd, 3);
+    let mut client = server.client();
+    client.fetch_ok("GET /set?key=k&value=1&via=n1", "");
+
+    // Kill m3 and pause m2. `/cluster` reports a different problem for each.
+    let killed_address = server.members.pop().unwrap().address;
+    server.members[1].process.set_paused(true).unwrap();
+    wait_until("the loss of the leader", || {
+        let cluster = client.fetch_json("GET /cluster");
+        cluster["leader"].is_null()
+            && cluster["nodes"][1]["problem"] == "no response (it's down or unreachable)"
+    });
+    let killed = &client.fetch_json("GET /cluster")["nodes"][2];
+    assert_eq!(killed["state"], "unreachable");
+    assert_eq!(killed["member"], "m3");
+    assert_eq!(killed["address"], format!("http://{killed_address}"));
+    assert_eq!(killed["problem"], "Connection refused: etcd is not running");
+
+    // The health check fails, and it gives the reason to a client that has the token.
+    client.assert_response("GET /health", 503, "majority");
+    Client::new(server.address).assert_response("GET /health", 503, "can't serve");
+
+    // Only stale reads still work.
+    client.assert_response("GET /set?key=k&value=2", 503, "nothing was changed");
+    client.assert_response("GET /dump", 503, "majority");
+    assert_eq!(client.fetch_json("GET /get?key=k&reads=stale")["value"], "1");
+
+    // The rejected write doesn't take effect when the majority returns.
+    server.members[1].process.set_paused(false).unwrap();
+    wait_until("a majority", || client.fetch_status("GET /health") == 200);
+    assert_eq!(client.fetch_json("GET /get?key=k")["value"], "1");
+}
+
+#[test]
+fn a_write_with_an_unknown_outcome_is_not_retried() {
+    let server = Server::with_backend(Backend::RunningEtcd, 3);
+    let mut client = server.client();
+
+    // The write goes to the paused leader, which never responds.
+    server.members[server.leader_index()].process.set_paused(true).unwrap();
+    client.assert_response("GET /set?key=k&value=1", 503, "may or may not have happened");
+
+    // The key could only exist if Kvorum had sent the write to another member too.
+    wait_until("a new leader", || client.fetch_status("GET /health") == 200);
+    client.assert_response("GET /get?key=k", 404, "Key not found");
+}
