@@ -4,13 +4,22 @@ use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
 
+use expect_test::expect;
+
 use crate::scratch::{STUB_APP, run_isolated, write_file};
+
+/// Asserts that the command exits with status 2, and returns its output.
+#[track_caller]
+fn error_of(arguments: &[&str]) -> String {
+    let (status, output) = run_isolated(arguments);
+    assert_eq!(status, Some(2), "{arguments:?}: {output}");
+    output
+}
 
 #[track_caller]
 fn assert_fails_with(arguments: &[&str], message: &str) {
-    let (status, output) = run_isolated(arguments);
-    assert_eq!(status, Some(2), "{arguments:?}: {output}");
-    assert!(output.contains(message), "{arguments:?}: {output}");
+    let error = error_of(arguments);
+    assert!(error.contains(message), "{arguments:?}: {error}");
 }
 
 #[test]
@@ -61,10 +70,10 @@ fn an_unwritable_output_path_is_reported() {
         &["export", "csv", &script, "--into", &path],
         "Choose another folder for --into",
     );
-    assert_fails_with(&["--no-open", "--port", "0", "--data", &path], "below can't be written_mb");
+    assert_fails_with(&["--no-open", "--port", "0", "--data", &path], "below can't be written");
     assert_fails_with(
         &["class", "--listen", "127.0.0.1:0", "--data", &path],
-        "below can't be written_mb",
+        "below can't be written",
     );
 }
 
@@ -82,27 +91,24 @@ fn a_missing_input_file_is_reported_with_its_path() {
 
 #[test]
 fn an_input_file_without_content_is_rejected() {
-    let comment = write_file("comment.kvorum", "# kill n1\n\n");
-    let empty = write_file("empty.js", "\n");
+    write_file("comment.kvorum", "# kill n1\n\n");
+    write_file("empty.js", "\n");
 
-    assert_fails_with(&["run", &comment], "comment.kvorum: this script has no commands");
-    assert_fails_with(&["trace", &empty], "empty.js: this script has no commands");
-    assert_fails_with(&["swarm", "--program", &empty], "empty.js: this file is empty");
+    expect![""].assert_eq(&error_of(&["run", "comment.kvorum"]));
+    expect![""].assert_eq(&error_of(&["trace", "empty.js"]));
+    expect![""].assert_eq(&error_of(&["swarm", "--program", "empty.js"]));
 }
 
 #[test]
 fn invalid_seeds_are_rejected_with_an_example() {
-    assert_fails_with(&["swarm", "--seeds", "many"], "0..1000");
+    expect![""].assert_eq(&error_of(&["swarm", "--seeds", "many"]));
 }
 
 #[test]
 fn unknown_contradictory_or_unsupported_faults_are_rejected() {
-    assert_fails_with(&["swarm", "--faults", "kil"], "`kil` is not a fault");
-    assert_fails_with(&["swarm", "--faults", "kill,no-kill"], "both `kill` and `no-kill`");
-    assert_fails_with(
-        &["swarm", "--faults", "wipe"],
-        "doesn't support the `wipe` fault. It supports kill, tear, ",
-    );
+    expect![""].assert_eq(&error_of(&["swarm", "--faults", "kil"]));
+    expect![""].assert_eq(&error_of(&["swarm", "--faults", "kill,no-kill"]));
+    expect![""].assert_eq(&error_of(&["swarm", "--faults", "wipe"]));
 }
 
 /// A program with a syntax error on line 3.

@@ -71,9 +71,7 @@ fn each_unsafe_entry_is_marked_with_whether_it_can_still_be_committed() {
     assert!(entries.contains(&json!({ "index": 2, "term": 2, "committable": false })));
 
     let output = run_with_status(&["explain", logs], 0);
-    let has_line = |entry: &str, verdict: &str| {
-        output.lines().any(|line| line.contains(entry) && line.contains(verdict))
-    };
-    assert!(has_line("entry 2 of term 6", "can still be"), "{output}");
-    assert!(has_line("entry 2 of term 2", "can never be"), "{output}");
+    let verdicts: Vec<&str> =
+        output.lines().map(str::trim).filter(|line| line.contains("entry 2 of term")).collect();
+    expect![""].assert_eq(&verdicts.join("\n"));
 }

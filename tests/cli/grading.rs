@@ -270,14 +270,14 @@ fn correct_programs_that_differ_only_in_a_comment_all_pass_unflagged() {
 
 /// Writes correct submissions to `class.csv` the way a European spreadsheet would, with a title
 /// row, semicolons, and decimal commas. Returns the folder.
-fn write_class_spreadsheet(folder_name: &str, student_count: usize) -> PathBuf {
+fn write_class_spreadsheet(student_count: usize) -> PathBuf {
     let links: Vec<String> =
         CHALLENGES.iter().map(|entry| submission_link(&solved_answer(entry.text, "Ada"))).collect();
     let row =
         |index: usize| format!("\"Person {index}\";\"{}\";\"3,5\"\r\n", links[index % links.len()]);
     let rows: String = (0..student_count).map(row).collect();
 
-    let folder = write_submissions(folder_name, &[]);
+    let folder = write_submissions("table", &[]);
     let spreadsheet = format!("Week 3\r\nName;Link;Points\r\n{rows}");
     fs::write(folder.join("class.csv"), spreadsheet).expect("the folder is writable");
     folder
@@ -286,7 +286,7 @@ fn write_class_spreadsheet(folder_name: &str, student_count: usize) -> PathBuf {
 #[test]
 fn a_spreadsheet_of_links_is_graded_and_keeps_its_other_columns() {
     let student_count = sweep::size(20, 200);
-    let folder = write_class_spreadsheet("table", student_count);
+    let folder = write_class_spreadsheet(student_count);
 
     let rows = grade_json(&folder);
     assert_eq!(rows.iter().filter(|row| row["passed"] == true).count(), student_count);
@@ -298,17 +298,12 @@ fn a_spreadsheet_of_links_is_graded_and_keeps_its_other_columns() {
     // The CSV output uses the same separator as the input.
     let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");
     assert!(csv.starts_with("\u{feff}Name;Points;from;"), "{csv}");
-}
 
-#[test]
-fn grade_prints_no_error_when_its_output_pipe_is_closed() {
-    let folder = write_class_spreadsheet("closed-pipe", sweep::size(20, 200));
+    // Closing the output pipe early causes no error.
     let mut command = binary::command(&["grade", "--json"]);
     command.arg(&folder).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("it starts");
-
     drop(child.stdout.take());
-
     let output = child.wait_with_output().expect("it ends");
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::path::Path;
 
+use expect_test::expect;
 use serde_json::Value;
 
 use crate::folder::{Folder, assert_has};
@@ -110,7 +111,7 @@ fn logs_over_the_total_size_limit_are_rejected() {
     let output = run_with_status(&["import", "huge.log", "huge.log", "--save", "refused.trace"], 2);
     fs::remove_file(huge).expect("it exists");
 
-    assert_has(&output, &["The logs total 600 MB, but Kvorum can import at most 512 MB."]);
+    expect![""].assert_eq(&output);
 }
 
 #[test]
@@ -209,17 +210,19 @@ fn custom_logs_are_read_with_patterns_and_checked() {
 #[test]
 fn invalid_import_arguments_are_rejected_with_a_reason() {
     let folder = folder_with_custom_logs();
+
+    // Create `logs/saved`, so that it can be given as both the input and the output.
     run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log logs/b.log", 1);
 
-    for (arguments, reason) in [
-        ("logs/a.log", "write a patterns file and pass it to --patterns"),
-        ("logs/none.log", "logs/none.log: can't be read"),
-        ("logs/saved", "logs/saved won't be overwritten"),
-        ("--patterns logs/wrong logs/a.log", "logs/wrong: line 2: `wins` is not a keyword"),
-        ("--mapping logs/wrong logs/a.log", "logs/wrong: the mapping is not valid JSON"),
-        ("--patterns logs/table logs/a.log --run 2", "only one run"),
-    ] {
-        let error = run_in(&folder, &format!("import --save logs/saved {arguments}"), 2);
-        assert_has(&error, &[reason]);
-    }
+    let error_for =
+        |arguments: &str| run_in(&folder, &format!("import --save logs/saved {arguments}"), 2);
+
+    expect![""].assert_eq(&error_for("logs/a.log"));
+    expect![""].assert_eq(&error_for("logs/saved"));
+    expect![""].assert_eq(&error_for("--patterns logs/wrong logs/a.log"));
+    expect![""].assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
+    expect![""].assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
+
+    // The rest of this message comes from the operating system.
+    assert_has(&error_for("logs/none.log"), &["logs/none.log: can't be read"]);
 }

@@ -3,7 +3,7 @@
 use expect_test::expect;
 
 use crate::folder::assert_has;
-use crate::scratch::{run_with_status, write_file};
+use crate::scratch::{json_with_status, run_with_status, write_file};
 
 /// The first five lines of a valid lesson.
 const HEADER: &str = "# A talk\n#\n#id talk\n#chapter mine\ncluster 3 seed 7\n";
@@ -61,7 +61,8 @@ fn an_expectation_in_a_lesson_waits_until_it_holds() {
 fn a_lesson_edited_in_version_0_5_0_still_ends_at_the_same_time() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/0.5.0/edited-lesson.kvorum");
 
-    let output = run_with_status(&["run", file], 0);
+    let report = json_with_status(&["run", file], 0);
 
-    assert_has(&output, &["ended at 3.367s", "1 passed"]);
+    assert_eq!(report["ok"], true);
+    assert_eq!(report["ended_at_us"], 3_367_685);
 }

@@ -118,7 +118,8 @@ fn a_class_is_graded_with_partial_credit_despite_bad_submissions() {
     let assignment = assignment.to_fragment();
 
     // Ada gets 6 right and Bo gets 2. Cleo submits Ada's variant, and Dan's link is truncated.
-    let renamed = PracticeSubmission { name: "Cleo".to_string(), ..solved(&set, "Ada", 8) };
+    let adas_variant = submission_with_correct_answers(&set, "Ada", 8);
+    let renamed = PracticeSubmission { name: "Cleo".to_string(), ..adas_variant };
     let links = [
         submission_with_correct_answers(&set, "Ada", 6),
         submission_with_correct_answers(&set, "Bo", 2),

@@ -1,5 +1,6 @@
 //! `kvorum replay`, which replays the links, saved runs, and traces that the app produces.
 
+use expect_test::expect;
 use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
@@ -224,7 +225,7 @@ fn a_truncated_link_to_a_trace_is_rejected_as_damaged() {
 
     let error = run_with_status(&["replay", &link[..link.len() - 9]], 2);
 
-    assert_has(&error, &["damaged"]);
+    expect![""].assert_eq(&error);
 }
 
 #[test]
@@ -240,6 +241,6 @@ fn a_trace_can_be_exported_in_formats_that_show_one_run() {
 fn a_trace_cannot_be_exported_in_formats_that_compare() {
     let export_error = |format: &str| run_with_status(&["export", format, LEADER_KILLED], 2);
 
-    assert_has(&export_error("states"), &["can't compare states"]);
-    assert_has(&export_error("branches"), &["no branches"]);
+    expect![""].assert_eq(&export_error("states"));
+    expect![""].assert_eq(&export_error("branches"));
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use expect_test::expect;
+
 use crate::binary;
 use crate::folder::{assert_has, expect_status};
 use crate::scratch::{isolated_command, run_isolated, run_with_status, write_file};
@@ -21,14 +23,13 @@ fn a_search_on_real_processes_rejects_the_ask_fault() {
 
     let (_, stderr) = expect_status(binary::output_of(&mut search), 2);
 
-    assert_has(&stderr, &["The `ask` fault deletes keys"]);
+    expect![""].assert_eq(&stderr);
 }
 
 #[test]
 fn deeply_nested_arrays_do_not_overflow_the_stack_of_a_search_thread() {
     let list = format!("{}{}", "[".repeat(96), "]".repeat(96));
-    let path =
-        write_file("deep.js", &format!("({{ start() {{ {list}; }} }})")).display().to_string();
+    let path = write_file("deep.js", &format!("({{ start() {{ {list}; }} }})"));
 
     let (status, output) = run_isolated(&["swarm", "--program", &path, "--seeds", "0..2"]);
 

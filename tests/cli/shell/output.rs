@@ -82,6 +82,7 @@ fn a_backup_survives_a_failed_or_empty_dump() {
 #[test]
 fn a_backup_survives_an_incomplete_salvage() {
     let journal = include_str!("../../recorded/journals/0.3.0-small.journal");
+
     // Changing one character damages a record in the journal.
     let damaged = journal.replace('❤', "❥");
     let folder = Folder::with(&[
