@@ -11,24 +11,32 @@ use kvorum_sim::program::{Source, install};
 
 const PAGE: &str = include_str!("../../../../docs/reference/programs.md");
 
-/// The first block of this language.
-fn block(language: &str) -> &'static str {
+fn first_code_block(language: &str) -> &'static str {
     let (_, rest) = PAGE.split_once(&format!("\n```{language}\n")).unwrap();
     rest.split_once("\n```\n").unwrap().0
 }
 
 #[test]
-fn the_first_program_passes_its_script_and_storms() {
+fn the_documented_program_passes_its_script_and_stays_linearizable_under_faults() {
     install(&JavaScript);
-    assert_eq!(block("js"), include_str!("../../../../content/programs/store.js").trim_end());
-    let program = Source::new(block("js"));
+
+    // The page shows `store.js`.
+    assert_eq!(
+        first_code_block("js"),
+        include_str!("../../../../content/programs/store.js").trim_end()
+    );
+
+    // The page's script succeeds with that program.
+    let program = Source::new(first_code_block("js"));
     let mut runner = Runner::with_program(Verbosity::Summary, program.clone());
-    runner.run_script(block("kvorum")).unwrap();
-    let first = [Action::Program { nodes: Vec::new(), source: program }];
+    runner.run_script(first_code_block("kvorum")).unwrap();
+
+    // Fault injection finds no violation.
+    let setup = [Action::Program { nodes: Vec::new(), source: program }];
     let search = Search { wanted: Some(Property::Linearizability), ..Search::default() };
-    // Short bursts of faults, and long trials.
+    // The first range of seeds gives short bursts of faults, and the second gives long trials.
     for seed in (0..30).chain(100..111) {
-        let (report, _) = search.record_after(seed, &first);
+        let (report, _) = search.record_after(seed, &setup);
         assert_eq!((report.finding, report.wrong_step), (None, None), "seed {seed}");
     }
 }

@@ -5,11 +5,11 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
 use kvorum_sim::program::{ClientOp, Event, ProgramValue};
 
-use super::{START, play, set, timer};
+use super::{START, first_step, run_events, set_request, timer};
 
 #[test]
-fn each_function_of_the_node_asks_for_its_thing_in_its_line() {
-    let text = r#"({
+fn each_node_method_produces_an_effect_with_its_source_line() {
+    let program = r#"({
   start(node) {
     node.log("I am", node.id, "of", node.peers, "at", node.now, { saved: node.saved });
     node.setTimer("election", 1.5);
@@ -31,6 +31,7 @@ fn each_function_of_the_node_asks_for_its_thing_in_its_line() {
     node.redirect(id, null);
   },
 })"#;
+
     expect![[r#"
         3: log I am n1 of ["n2", "n3"] at 1500 { saved: null }
         4: timer election 1500us
@@ -46,17 +47,18 @@ fn each_function_of_the_node_asks_for_its_thing_in_its_line() {
         20: redirect 7 nowhere
         {}
     "#]]
-    .assert_eq(&play(text, &[START, set("x", "1")]));
+    .assert_eq(&run_events(program, &[START, set_request("x", "1")]));
 }
 
 #[test]
-fn events_reach_their_functions_with_what_they_bring() {
-    let text = r#"({
+fn each_event_calls_its_handler_with_its_arguments() {
+    let program = r#"({
   start(node) { node.log(node.saved) },
   timer(node, name) { node.log(name) },
   receive(node, from, msg) { node.log(from, msg.a[0], msg) },
   request(node, id, op) { node.log(id, op) },
 })"#;
+
     let key = Key::new("x").unwrap();
     let (old, new) = (Value::new("1").unwrap(), Value::new("2").unwrap());
     let request = |wanted| Event::Request { id: 4, wanted };
@@ -69,8 +71,9 @@ fn events_reach_their_functions_with_what_they_bring() {
         request(ClientOp::Read(key.clone())),
         request(ClientOp::Write(Command::Delete { key: key.clone() })),
         request(ClientOp::Write(Command::Cas { key, old, new })),
-        set("y", "3"),
+        set_request("y", "3"),
     ];
+
     expect![[r#"
         2: log { a: [0.5] }
         3: log tick
@@ -81,20 +84,20 @@ fn events_reach_their_functions_with_what_they_bring() {
         5: log 7 { type: "set", key: "y", value: "3" }
         {}
     "#]]
-    .assert_eq(&play(text, &events));
+    .assert_eq(&run_events(program, &events));
 }
 
 #[test]
-fn what_a_program_does_not_handle_changes_nothing() {
+fn an_event_without_a_handler_changes_nothing() {
     expect![[r#"
         { term: 1, log: [] }
     "#]]
-    .assert_eq(&play("({ term: 1, log: [] })", &[START, timer("t"), set("x", "1")]));
+    .assert_eq(&run_events("({ term: 1, log: [] })", &[START, timer("t"), set_request("x", "1")]));
 }
 
 #[test]
-fn own_functions_constants_and_calculated_fields_can_be_used() {
-    let text = r#"// Comments, too.
+fn a_program_can_use_constants_helper_functions_and_getters() {
+    let program = r#"// Comments, too.
 const NODES = 3, [ONE, TWO] = [1, 2];
 const NAMES = Object.freeze({ leader: "L", all: new Set(["a"]) });
 const twice = (number) => number * TWO;
@@ -112,20 +115,27 @@ function* count() { yield ONE; yield twice(ONE); }
   tell(node, ...what) { node.log(NAMES.leader, NAMES.all.size, ...what, ...count()) },
 });
 "#;
+
     expect![[r#"
         16: log L 1 2 1 2
         { votes: Set(0) {}, sorted: ["a", "b", "c"], wild: 3, valueOf: 3 }
     "#]]
-    .assert_eq(&play(text, &[START]));
+    .assert_eq(&run_events(program, &[START]));
 }
 
 #[test]
-fn chance_is_the_worlds() {
-    let text = "({ start(node) { this.drawn = [node.random(), Math.random(), node.random()] } })";
-    let drawn = super::first(text, &START).memory;
-    assert_eq!(drawn, super::first(text, &START).memory);
-    let drawn = drawn.get("drawn").and_then(ProgramValue::as_list).unwrap().to_vec();
-    assert!(drawn[0] != drawn[1] && drawn[1] != drawn[2]);
+fn random_numbers_are_fractions_that_are_reproducible_from_the_seed() {
+    let program =
+        "({ start(node) { this.drawn = [node.random(), Math.random(), node.random()] } })";
+
+    // Both steps have the same seed.
+    let memory = first_step(program, &START).memory;
+    assert_eq!(memory, first_step(program, &START).memory);
+
+    // Within a step, each call returns a new number between 0 and 1.
+    let drawn = memory.get("drawn").and_then(ProgramValue::as_list).unwrap();
+    assert_ne!(drawn[0], drawn[1]);
+    assert_ne!(drawn[1], drawn[2]);
     let is_fraction = |number: &ProgramValue| match number {
         ProgramValue::Number(number) => (0.0..1.0).contains(number),
         _ => false,
@@ -134,8 +144,8 @@ fn chance_is_the_worlds() {
 }
 
 #[test]
-fn an_effect_whose_result_is_returned_has_its_own_line() {
-    let text = r#"({
+fn an_effect_in_a_return_statement_has_the_right_source_line() {
+    let program = r#"({
   start(node) {
     if (!node.saved) return node.send("n2", "a" + node.id);
   },
@@ -143,14 +153,20 @@ fn an_effect_whose_result_is_returned_has_its_own_line() {
     return node.reply(id, null);
   },
 })"#;
-    assert_eq!(play(text, &[START, set("x", "1")]), "3: send n2 \"an1\"\n6: reply 7 none\n{}\n");
+
+    expect![[r#"
+        3: send n2 "an1"
+        6: reply 7 none
+        {}
+    "#]]
+    .assert_eq(&run_events(program, &[START, set_request("x", "1")]));
 }
 
 #[test]
 fn math_hypot_accepts_any_number_of_arguments() {
-    let text = "({ start() {
+    let program = "({ start() {
   this.lengths = [Math.hypot(), Math.hypot(-3), Math.hypot(3, 4), Math.hypot(3, 4, 12)];
 } })";
 
-    assert_eq!(play(text, &[START]), "{ lengths: [0, 3, 5, 13] }\n");
+    assert_eq!(run_events(program, &[START]), "{ lengths: [0, 3, 5, 13] }\n");
 }

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use expect_test::expect;
+use expect_test::{Expect, expect};
 use kvorum_js::JavaScript;
 use kvorum_sim::program::{EffectKind, Engine, Event, ProgramValue, Source};
 use proptest::prelude::*;
 
-use super::{START, context, copied, play, timer};
+use super::{START, context, deep_copy, run_events, timer};
 
-fn data() -> impl Strategy<Value = ProgramValue> {
+/// Generates nested values of every kind that a program can store.
+fn plain_data() -> impl Strategy<Value = ProgramValue> {
     let text =
         prop_oneof!["[a-c]{0,3}", any::<String>()].prop_map(|text| ProgramValue::text(&text));
     let number = prop_oneof![any::<f64>(), (-5..5).prop_map(f64::from), Just(-0.0), Just(0.5)];
@@ -21,6 +22,7 @@ fn data() -> impl Strategy<Value = ProgramValue> {
         number,
         text
     ];
+
     leaf.prop_recursive(4, 60, 8, |inner| {
         let items = || prop::collection::vec(inner.clone(), 0..40);
         let named = prop::collection::btree_map(
@@ -48,67 +50,138 @@ fn data() -> impl Strategy<Value = ProgramValue> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
     #[test]
-    fn data_survives_the_disk_the_memory_and_a_message(data in data()) {
+    fn plain_data_is_unchanged_after_being_loaded_stored_and_sent(data in plain_data()) {
         let text = "({ start(node) { this.data = node.saved }, timer(node) { node.send(\"n2\", \
             structuredClone(this.data)) } })";
         let source = Source::new(text);
+
+        // `start` copies the data from the disk into memory.
         let start = Event::Start { saved: Some(data.clone()) };
         let first = JavaScript.step(&source, None, &context(), &start);
         prop_assert_eq!(first.failed, None);
         prop_assert_eq!(first.memory.get("data"), Some(&data));
-        // Once from the cached objects, and once from new ones.
-        for memory in [first.memory.clone(), copied(&first.memory)] {
+
+        // `timer` sends it. Try the engine's cached objects first, and then a copy that isn't cached.
+        for memory in [first.memory.clone(), deep_copy(&first.memory)] {
             let second = JavaScript.step(&source, Some(&memory), &context(), &timer("t"));
             prop_assert_eq!(second.failed, None);
             prop_assert_eq!(&second.memory, &memory);
-            let does = &second.effects[0].does;
-            let is_sent = matches!(does, EffectKind::Send { message, .. } if *message == data);
+            let effect = &second.effects[0].does;
+            let is_sent = matches!(effect, EffectKind::Send { message, .. } if *message == data);
             prop_assert!(is_sent);
         }
     }
 }
 
+/// Assigns `value` to `this.log.last`, and checks the resulting error.
+#[track_caller]
+fn assert_cannot_store(value: &str, error: Expect) {
+    let program = format!("({{\n  start(node) {{\n    this.log = {{ last: {value} }};\n  }}\n}})");
+    error.assert_eq(run_events(&program, &[START]).trim_end());
+}
+
 #[test]
-fn what_is_no_plain_data_is_refused_with_its_field() {
-    let values = [
+fn functions_and_symbols_cannot_be_stored() {
+    assert_cannot_store(
         "() => 1",
+        expect![
+            "3:10 `this.log.last` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
         "Symbol(\"a\")",
-        "node",
-        "new Error(\"a\")",
-        "[1].values()",
-        "{ get a() { return 1 } }",
-        "{ [Symbol.iterator]: 1 }",
-        "Object.create({ a: 1 })",
-        "[1, , 3]",
-        "[1, undefined]",
-        "Object.assign([1], { a: 1 })",
-        "new Map([[\"a\", undefined]])",
+        expect![
+            "3:10 `this.log.last` is a symbol: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
         "new Map([[\"a\", [() => 1]]])",
-        "\"😀\"[0]",
+        expect![[
+            r#"3:10 `this.log.last.get("a")[0]` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"#
+        ]],
+    );
+}
+
+#[test]
+fn objects_that_are_not_plain_data_cannot_be_stored() {
+    assert_cannot_store(
+        "node",
+        expect![
+            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
+        "new Error(\"a\")",
+        expect![
+            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
+        "[1].values()",
+        expect![
+            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
+        "{ get a() { return 1 } }",
+        expect![
+            "3:10 `this.log.last.a` is a getter or setter: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
+        "{ [Symbol.iterator]: 1 }",
+        expect![
+            "3:10 `this.log.last` is an object with symbols: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
+        "Object.create({ a: 1 })",
+        expect![
+            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+    assert_cannot_store(
         "Object(1)",
-    ];
-    let mut outcome = String::new();
-    for value in values {
-        outcome += &play(
-            &format!("({{\n  start(node) {{\n    this.log = {{ last: {value} }};\n  }}\n}})"),
-            &[START],
-        );
-    }
-    expect![[r#"
-        3:10 `this.log.last` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is a symbol: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last.a` is a getter or setter: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is an object with symbols: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` is a list with gaps: fill it with null, or use an object or a Map
-        3:10 `this.log.last[1]` is undefined: check for a misspelled name, or use null
-        3:10 `this.log.last` is a list with fields: use an object
-        3:10 `this.log.last.get("a")` is undefined: check for a misspelled name, or use null
-        3:10 `this.log.last.get("a")[0]` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-        3:10 `this.log.last` contains half of a character: characters such as 😀 have a length of 2
-        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
-    "#]].assert_eq(&outcome);
+        expect![
+            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
+        ],
+    );
+}
+
+#[test]
+fn a_list_with_gaps_or_named_fields_cannot_be_stored() {
+    assert_cannot_store(
+        "[1, , 3]",
+        expect![
+            "3:10 `this.log.last` is a list with gaps: fill it with null, or use an object or a Map"
+        ],
+    );
+    assert_cannot_store(
+        "Object.assign([1], { a: 1 })",
+        expect!["3:10 `this.log.last` is a list with fields: use an object"],
+    );
+}
+
+#[test]
+fn undefined_cannot_be_stored_in_a_list_or_map() {
+    assert_cannot_store(
+        "[1, undefined]",
+        expect!["3:10 `this.log.last[1]` is undefined: check for a misspelled name, or use null"],
+    );
+    assert_cannot_store(
+        "new Map([[\"a\", undefined]])",
+        expect![[
+            r#"3:10 `this.log.last.get("a")` is undefined: check for a misspelled name, or use null"#
+        ]],
+    );
+}
+
+#[test]
+fn a_string_with_an_unpaired_surrogate_cannot_be_stored() {
+    assert_cannot_store(
+        "\"😀\"[0]",
+        expect![
+            "3:10 `this.log.last` contains half of a character: characters such as 😀 have a length of 2"
+        ],
+    );
 }

@@ -6,7 +6,8 @@ mod cache;
 mod effects;
 mod limits;
 mod memories;
-mod mistakes;
+mod runtime_errors;
+mod static_checks;
 
 use std::fmt::Write as _;
 
@@ -30,25 +31,27 @@ fn timer(name: &str) -> Event {
     Event::Timer { name: name.into() }
 }
 
-fn set(key: &str, value: &str) -> Event {
+/// A client's request to set a key. Its ID is 7.
+fn set_request(key: &str, value: &str) -> Event {
     let command = Command::Set { key: Key::new(key).unwrap(), value: Value::new(value).unwrap() };
     Event::Request { id: 7, wanted: ClientOp::Write(command) }
 }
 
-/// One step of a node that has just started.
-fn first(text: &str, event: &Event) -> StepOutput {
+/// Runs one step of a node that has no memory yet.
+fn first_step(text: &str, event: &Event) -> StepOutput {
     JavaScript.step(&Source::new(text), None, &context(), event)
 }
 
-/// Runs a node through these events, and describes its effects and final memory. Stops at the first
-/// failure.
-fn play(text: &str, events: &[Event]) -> String {
+/// Runs a node through these events. Returns each effect as `source line: effect`, followed by the
+/// node's final memory, or by the first failure.
+fn run_events(text: &str, events: &[Event]) -> String {
     let source = Source::new(text);
     let (mut outcome, mut memory) = (String::new(), None);
+
     for event in events {
         let output = JavaScript.step(&source, memory.as_ref(), &context(), event);
         for effect in &output.effects {
-            writeln!(outcome, "{}: {}", effect.line, done(&effect.does)).unwrap();
+            writeln!(outcome, "{}: {}", effect.line, describe_effect(&effect.does)).unwrap();
         }
         memory = Some(output.memory);
         if let Some(failure) = output.failed {
@@ -58,7 +61,7 @@ fn play(text: &str, events: &[Event]) -> String {
     outcome + &memory.unwrap_or_default().to_string() + "\n"
 }
 
-fn done(does: &EffectKind) -> String {
+fn describe_effect(does: &EffectKind) -> String {
     let text = |before: &Option<Value>| before.as_ref().map_or("none", Value::as_str).to_owned();
     match does {
         EffectKind::Send { to, message } => format!("send {to} {message}"),
@@ -72,7 +75,7 @@ fn done(does: &EffectKind) -> String {
     }
 }
 
-/// `3:14 why`.
+/// Formats a failure as `line:column message`.
 fn describe_failure(failure: &Failure) -> String {
     match failure.place {
         Some((line, column)) => format!("{line}:{column} {}", failure.why),
@@ -81,18 +84,18 @@ fn describe_failure(failure: &Failure) -> String {
 }
 
 /// A deep copy that shares no allocations.
-fn copied(plain: &ProgramValue) -> ProgramValue {
-    let all = |items: &[ProgramValue]| items.iter().map(copied).collect();
+fn deep_copy(plain: &ProgramValue) -> ProgramValue {
+    let all = |items: &[ProgramValue]| items.iter().map(deep_copy).collect();
     match plain {
         ProgramValue::Null | ProgramValue::Bool(_) | ProgramValue::Number(_) => plain.clone(),
         ProgramValue::Text(text) => ProgramValue::text(text),
         ProgramValue::List(items) => ProgramValue::List(all(items)),
         ProgramValue::Set(items) => ProgramValue::Set(all(items)),
         ProgramValue::Record(fields) => {
-            ProgramValue::record(fields.iter().map(|(name, value)| (&**name, copied(value))))
+            ProgramValue::record(fields.iter().map(|(name, value)| (&**name, deep_copy(value))))
         }
         ProgramValue::Map(entries) => ProgramValue::Map(
-            entries.iter().map(|(key, value)| (copied(key), copied(value))).collect(),
+            entries.iter().map(|(key, value)| (deep_copy(key), deep_copy(value))).collect(),
         ),
     }
 }

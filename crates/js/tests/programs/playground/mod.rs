@@ -19,8 +19,9 @@ use kvorum_sim::program::{Source, install};
 
 const RAFT: &str = include_str!("../../../../../content/programs/raft.js");
 
-/// Not Raft: `n1` answers, and sends copies to the others.
-const COPIES: &str = r#"({
+/// A store that doesn't use Raft. n1 serves every request and sends a `Copy` of its data to the
+/// other nodes.
+const PRIMARY_BACKUP: &str = r#"({
   store: {},
   copies: 0,
   start(node) { Object.assign(this, node.saved); node.setTimer("tick", 100); },
@@ -40,8 +41,8 @@ const COPIES: &str = r#"({
   },
 })"#;
 
-/// Passes a number around forever, and fails at a request.
-const FAILS: &str = r#"({
+/// n1 and n2 pass a counter back and forth forever. Any client request fails on line 8.
+const FAILS_ON_REQUEST: &str = r#"({
   card: ["seen", "absent"],
   other: true,
   seen: 0,
@@ -52,7 +53,7 @@ const FAILS: &str = r#"({
 })"#;
 
 /// Raft whose nodes vote more than once in a term.
-fn votes_twice() -> String {
+fn raft_that_votes_twice() -> String {
     let begin = "answerCandidate(node, from, msg) {";
     assert!(RAFT.contains(begin));
     RAFT.replace(begin, &format!("{begin} this.votedFor = null;"))
@@ -69,25 +70,26 @@ fn running_on(nodes: &[u32], program: &str) -> Playground {
     playground
 }
 
-/// Three nodes with a program, after the lines of a script, which are separated by `;`.
-fn after(program: &str, script: &str) -> Playground {
+/// Starts three nodes that run `program`, and then runs `script`.
+fn after_script(program: &str, script: &str) -> Playground {
     let mut playground = running_on(&[], program);
-    types(&mut playground, script);
+    run_script(&mut playground, script);
     playground
 }
 
-fn types(playground: &mut Playground, script: &str) {
+/// Enters each `;`-separated command in the console, and waits for it to finish.
+fn run_script(playground: &mut Playground, script: &str) {
     for line in script.split(';') {
-        go(playground, Input::Console(line.to_string())).unwrap();
+        apply_and_finish(playground, Input::Console(line.to_string())).unwrap();
     }
 }
 
 /// Applies an input, and finishes the job or the wait that it starts.
-fn go(playground: &mut Playground, input: Input) -> Result<(), Problem> {
+fn apply_and_finish(playground: &mut Playground, input: Input) -> Result<(), Problem> {
     playground.apply(input)?;
     while playground.progress().is_some() || playground.script_progress().is_some() {
         if playground.progress().is_none() {
-            // A broken property pauses a script.
+            // A violated property pauses a script.
             playground.apply(Input::Play)?;
         }
         playground.apply(Input::Advance(RealTime::from_millis(1)))?;
@@ -99,6 +101,6 @@ fn node(playground: &Playground, id: usize) -> NodeView {
     playground.view().nodes.remove(id - 1)
 }
 
-fn events(playground: &Playground) -> String {
+fn event_log(playground: &Playground) -> String {
     playground.sentences(0).map(|sentence| sentence.text + "\n").collect()
 }

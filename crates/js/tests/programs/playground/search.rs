@@ -9,69 +9,89 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
 
-use crate::playground::{FAILS, go, running_on};
+use crate::playground::{FAILS_ON_REQUEST, apply_and_finish, running_on};
 
-fn on(nodes: Vec<NodeId>, source: Source) -> Program {
-    Program { nodes, source }
+fn on_all_nodes(text: &str) -> Program {
+    Program { nodes: Vec::new(), source: Source::new(text) }
 }
 
+/// A shard that covers the seeds `0..end`.
 fn shard(end: u64) -> Shard {
     Shard { search: Search::for_programs(), first: 0, stride: 1, end }
 }
 
 #[test]
-fn an_order_is_read_as_it_was_written() {
-    let source = Source::new("\n({\r\n program: 1 })\n");
-    for program in
-        [None, Some(on(vec![], source.clone())), Some(on(vec![NodeId(1), NodeId(3)], source))]
-    {
-        let order = WorkerTask { shard: shard(9), program };
-        assert_eq!(WorkerTask::parse(&order.to_string()), Some(order));
+fn a_worker_task_round_trips_through_text() {
+    // The source contains line breaks and the word `program`, which the task's format also uses.
+    let text = "\n({\r\n program: 1 })\n";
+    let on_two_nodes = Program { nodes: vec![NodeId(1), NodeId(3)], source: Source::new(text) };
+
+    for program in [None, Some(on_all_nodes(text)), Some(on_two_nodes)] {
+        let task = WorkerTask { shard: shard(9), program };
+        assert_eq!(WorkerTask::parse(&task.to_string()), Some(task));
     }
-    assert_eq!(WorkerTask::parse(&format!("{}\nprogram x\n({{}})", shard(9))), None);
 }
 
 #[test]
-fn a_finding_opens_as_a_run_that_begins_with_the_program() {
+fn a_worker_task_with_an_invalid_node_name_is_rejected() {
+    let text = format!("{}\nprogram x\n({{}})", shard(9));
+
+    assert_eq!(WorkerTask::parse(&text), None);
+}
+
+#[test]
+fn a_counterexample_opens_as_a_run_that_begins_by_loading_the_program() {
     let mut playground = running_on(&[], "({})");
-    let (mut coordinator, search, now) =
-        (Coordinator::default(), Search::for_programs(), RealTime::ZERO);
-    coordinator.set_program(Some(on(Vec::new(), Source::new(FAILS))));
+    let mut coordinator = Coordinator::default();
+    let search = Search::for_programs();
+    let now = RealTime::ZERO;
+
+    // Search three seeds with one worker, whose task includes the faulty program.
+    coordinator.set_program(Some(on_all_nodes(FAILS_ON_REQUEST)));
     let (worker, shard) = coordinator.begin(&search, 0..3, 1, now).remove(0);
-    let order = WorkerTask::parse(&coordinator.order(shard).to_string()).unwrap();
-    assert!(order.program.is_some());
-    let mut news = SearchUpdate::Progress;
-    order.run(&mut |report| news = coordinator.hear(worker, &report.to_string(), now));
-    let (SearchUpdate::Opens(archive), SearchPhase::Found(find)) =
-        (news, coordinator.status().stage.clone())
-    else {
+    let task = WorkerTask::parse(&coordinator.order(shard).to_string()).unwrap();
+    assert!(task.program.is_some());
+
+    // The worker finds a counterexample and shrinks it.
+    let mut update = SearchUpdate::Progress;
+    task.run(&mut |report| update = coordinator.hear(worker, &report.to_string(), now));
+    let SearchUpdate::Opens(archive) = update else { panic!("{coordinator:?}") };
+    let SearchPhase::Found(found) = coordinator.status().stage.clone() else {
         panic!("{coordinator:?}")
     };
-    assert!(find.after < find.before, "{find:?}");
-    go(&mut playground, Input::Open(archive)).unwrap();
-    go(&mut playground, Input::Seek(find.at)).unwrap();
+    assert!(found.after < found.before, "{found:?}");
+
+    // Opening it loads the program and points to the line that fails.
+    apply_and_finish(&mut playground, Input::Open(archive)).unwrap();
+    apply_and_finish(&mut playground, Input::Seek(found.at)).unwrap();
     assert_eq!(
         playground.recording().actions[0].action,
-        Action::Program { nodes: Vec::new(), source: Source::new(FAILS) }
+        Action::Program { nodes: Vec::new(), source: Source::new(FAILS_ON_REQUEST) }
     );
     assert_eq!(playground.wrong_step().unwrap().lines[0].0, 8);
 
-    assert_eq!(coordinator.first_seed(&search, 0), find.seed + 1);
-    coordinator.set_program(Some(on(Vec::new(), Source::new("({})"))));
-    assert_eq!(coordinator.first_seed(&search, 0), 0, "a changed program meets all storms again");
+    // The next search continues after that seed, unless the program has changed.
+    assert_eq!(coordinator.first_seed(&search, 0), found.seed + 1);
+    coordinator.set_program(Some(on_all_nodes("({})")));
+    assert_eq!(coordinator.first_seed(&search, 0), 0);
 }
 
 #[test]
-fn each_storm_is_reported_and_is_the_one_of_the_terminal() {
-    let first = [running_on(&[], "({})").recording().actions[0].action.clone()];
+fn a_worker_reports_each_seed_with_the_same_event_count_as_a_direct_search() {
+    let setup = [running_on(&[], "({})").recording().actions[0].action.clone()];
+    // An empty program elects no leader, so it never violates this property.
     let mut shard = shard(2);
     shard.search.wanted = Some(kvorum_sim::check::Property::ElectionSafety);
-    let ran = |seed| WorkerReport::Ran {
+
+    let run_directly = |seed| WorkerReport::Ran {
         runs: 1,
-        events: shard.search.record_after(seed, &first).0.events,
+        events: shard.search.record_after(seed, &setup).0.events,
     };
-    let (expected, mut reports) = ([ran(0), ran(1), WorkerReport::Over], Vec::new());
-    WorkerTask { shard, program: Some(on(Vec::new(), Source::new("({})"))) }
-        .run(&mut |report| reports.push(report.clone()));
+    let expected = [run_directly(0), run_directly(1), WorkerReport::Over];
+
+    let mut reports = Vec::new();
+    let task = WorkerTask { shard, program: Some(on_all_nodes("({})")) };
+    task.run(&mut |report| reports.push(report.clone()));
+
     assert_eq!(reports, expected);
 }

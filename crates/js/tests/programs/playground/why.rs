@@ -4,32 +4,39 @@ use expect_test::expect;
 use kvorum_playground::{Input, Playground};
 use kvorum_script::Question;
 
-use crate::playground::{COPIES, FAILS, RAFT, after, go, running_on, types, votes_twice};
+use crate::playground::{
+    FAILS_ON_REQUEST, PRIMARY_BACKUP, RAFT, after_script, apply_and_finish, raft_that_votes_twice,
+    run_script, running_on,
+};
 
-/// One line for each event, with the numbers of its causes.
-fn why(playground: &mut Playground, question: Question) -> String {
-    go(playground, Input::Why(question)).unwrap();
+/// Asks *Why?* and formats each event in the answer as `index text [indexes of its causes]`.
+fn explain(playground: &mut Playground, question: Question) -> String {
+    apply_and_finish(playground, Input::Why(question)).unwrap();
     match &playground.explanation().unwrap().answer {
         Ok(steps) => steps
             .iter()
             .enumerate()
-            .map(|(place, step)| format!("{place} {} {:?}\n", step.text, step.causes))
+            .map(|(index, step)| format!("{index} {} {:?}\n", step.text, step.causes))
             .collect(),
         Err(instead) => instead.clone(),
     }
 }
 
-/// The same without line numbers, which change with each edit of `raft.js`.
-fn why_in_raft(playground: &mut Playground, question: Question) -> String {
-    why(playground, question)
-        .split(" (sent on line ")
-        .map(|part| part.split_once(')').map_or(part, |(_, rest)| rest))
-        .collect()
+/// Like [`explain`], but omits line numbers, which change with each edit of `raft.js`.
+fn explain_without_line_numbers(playground: &mut Playground, question: Question) -> String {
+    let mut text = explain(playground, question);
+    while let Some((before, rest)) = text.split_once(" (sent on line ") {
+        let (_line, after) = rest.split_once(')').unwrap();
+        text = format!("{before}{after}");
+    }
+    text
 }
 
 #[test]
-fn a_key_of_raft_goes_back_to_its_request_and_its_copies() {
-    let mut playground = after(RAFT, "timeout n1; wait 100ms; set color blue via n1; wait 200ms");
+fn a_key_is_traced_back_through_replication_to_its_request() {
+    let mut playground =
+        after_script(RAFT, "timeout n1; wait 100ms; set color blue via n1; wait 200ms");
+
     expect![[r#"
         0 You sent `set color blue` to n1. []
         1 n1 receives `set color blue` and updates `log`. [0]
@@ -41,13 +48,16 @@ fn a_key_of_raft_goes_back_to_its_request_and_its_copies() {
         7 n1 handles its `heartbeat` timer. [2]
         8 n2 receives `AppendEntries` from n1 and updates `commitIndex, lastApplied, store, answers`. [7]
         9 n2 considers entry 1 committed. [4, 6, 8]
-    "#]].assert_eq(&why_in_raft(&mut playground, Question::Key(2, "color".to_string())));
+    "#]].assert_eq(&explain_without_line_numbers(&mut playground, Question::Key(2, "color".to_string())));
 }
 
 #[test]
-fn two_leaders_go_back_to_two_votes() {
-    let mut playground =
-        after(&votes_twice(), "cut n1 -> n2; cut n2 -> n1; timeout n1; timeout n2; wait 60ms");
+fn two_leaders_in_one_term_are_traced_back_to_a_double_vote() {
+    let mut playground = after_script(
+        &raft_that_votes_twice(),
+        "cut n1 -> n2; cut n2 -> n1; timeout n1; timeout n2; wait 60ms",
+    );
+
     expect![[r#"
         0 The action `timeout n1` takes effect. []
         1 The action `timeout n2` takes effect. []
@@ -64,29 +74,43 @@ fn two_leaders_go_back_to_two_votes() {
         12 n1 receives `RequestVoteResponse` from n3 and updates `state, leader, votes, nextIndex, matchIndex`. [9]
         13 n1 becomes leader of term 1. [12]
         14 A property was violated. election-safety: n2 and n1 both became leader in term 1. [7, 9, 11, 13]
-    "#]].assert_eq(&why_in_raft(&mut playground, Question::Broken("election-safety")));
+    "#]].assert_eq(&explain_without_line_numbers(&mut playground, Question::Broken("election-safety")));
+
+    // Each contradiction cites at least two conflicting facts.
     assert!(playground.contradictions().iter().all(|found| found.facts.len() >= 2));
 }
 
 #[test]
-fn a_field_goes_back_through_a_message_that_waited_for_the_disk() {
-    let mut playground = after(COPIES, "set color blue via n1; wait 100ms");
+fn a_field_is_traced_back_through_a_message_that_waited_for_the_disk() {
+    // n1 saves the write before it sends `Copy`, so the message has to wait for the disk.
+    let mut playground = after_script(PRIMARY_BACKUP, "set color blue via n1; wait 100ms");
+
     expect![[r#"
         0 You sent `set color blue` to n1. []
         1 n1 receives `set color blue` and updates `store`. [0]
         2 n2 receives `Copy` from n1 (sent on line 11) and updates `store, copies`. [1]
     "#]]
-    .assert_eq(&why(&mut playground, Question::Field(2, "copies".to_string())));
-    assert_eq!(why(&mut playground, Question::Term(2)), "n2's program has no `currentTerm` field.");
+    .assert_eq(&explain(&mut playground, Question::Field(2, "copies".to_string())));
 }
 
 #[test]
-fn a_wrong_answer_goes_back_to_the_write_that_it_contradicts() {
-    let forgets = COPIES.replace("Object.assign(this, node.saved);", "");
-    let mut playground = after(
+fn asking_about_the_term_of_a_program_without_terms_names_the_missing_field() {
+    let mut playground = after_script(PRIMARY_BACKUP, "set color blue via n1; wait 100ms");
+
+    let explanation = explain(&mut playground, Question::Term(2));
+
+    expect!["n2's program has no `currentTerm` field."].assert_eq(&explanation);
+}
+
+#[test]
+fn a_stale_read_is_traced_back_to_the_write_that_it_contradicts() {
+    // This version ignores its saved data when it restarts.
+    let forgets = PRIMARY_BACKUP.replace("Object.assign(this, node.saved);", "");
+    let mut playground = after_script(
         &forgets,
         "set a b via n1; wait 100ms; kill n1; restart n1; get a from n1; wait 100ms",
     );
+
     expect![[r#"
         0 You sent `set a b` to n1. []
         1 n1 receives `set a b` and updates `store`. [0]
@@ -100,53 +124,79 @@ fn a_wrong_answer_goes_back_to_the_write_that_it_contradicts() {
         9 n1 responds to `get a`: Key not found. [6, 7, 8]
         10 Result of `get a`: Key not found. [9]
         11 A property was violated. linearizability: no ordering of the clients' operations can explain the response to request 2. [3, 10]
-    "#]].assert_eq(&why(&mut playground, Question::Broken("linearizability")));
+    "#]].assert_eq(&explain(&mut playground, Question::Broken("linearizability")));
 }
 
 #[test]
-fn a_failure_has_its_cause_and_an_endless_chain_is_cut() {
-    let mut playground = after(FAILS, "wait 2s; set a b via n3; wait 50ms");
+fn a_program_failure_is_traced_back_to_the_request_that_caused_it() {
+    let mut playground = after_script(FAILS_ON_REQUEST, "wait 2s; set a b via n3; wait 50ms");
+
     expect![[r#"
         0 You sent `set a b` to n3. []
         1 n3 receives `set a b`. [0]
         2 n3's program has failed: line 8: `this.missing` is undefined or null here. [1]
         3 A property was violated. program: n3's program failed on line 8. [2]
     "#]]
-    .assert_eq(&why(&mut playground, Question::Broken("program")));
-    let chain = why(&mut playground, Question::Field(2, "seen".to_string()));
-    assert!(
-        chain.lines().count() == 41 && chain.contains("Earlier causes aren't shown."),
-        "{chain}"
-    );
+    .assert_eq(&explain(&mut playground, Question::Broken("program")));
 }
 
 #[test]
-fn causes_cross_between_programs_and_our_own_raft() {
-    for (leader, follower) in [(1, 2), (2, 1)] {
-        let mut playground = running_on(&[1], RAFT);
-        types(
-            &mut playground,
-            &format!("timeout n{leader}; wait 150ms; set a b via n{leader}; wait 200ms"),
-        );
-        let key = why(&mut playground, Question::Key(follower, "a".to_string()));
-        assert!(key.contains("You sent `set a b`"), "{key}");
-        let role = why(&mut playground, Question::Role(leader));
-        assert!(
-            role.contains("`timeout") && role.contains(&format!("votes for n{leader}")),
-            "{role}"
-        );
-    }
+fn a_long_chain_of_causes_is_truncated() {
+    // n1 and n2 keep passing a counter back and forth, and each message updates `seen`.
+    let mut playground = after_script(FAILS_ON_REQUEST, "wait 2s; set a b via n3; wait 50ms");
+
+    let chain = explain(&mut playground, Question::Field(2, "seen".to_string()));
+
+    // Causes are followed for 40 steps, and the 41st says that there are more.
+    assert_eq!(chain.lines().count(), 41, "{chain}");
+    assert!(chain.contains("Earlier causes aren't shown."), "{chain}");
+}
+
+/// n1 runs the Raft program, and the other nodes run the built-in Raft. `leader` wins the election
+/// and commits `set a b`.
+fn mixed_cluster_after_write(leader: u32) -> Playground {
+    let mut playground = running_on(&[1], RAFT);
+    let script = format!("timeout n{leader}; wait 150ms; set a b via n{leader}; wait 200ms");
+    run_script(&mut playground, &script);
+    playground
 }
 
 #[test]
-fn a_lost_write_goes_back_to_its_answer_and_to_the_entry_in_its_place() {
+fn causes_are_traced_between_a_program_leader_and_built_in_followers() {
+    let mut playground = mixed_cluster_after_write(1);
+
+    // n2's key goes back to the client's request.
+    let key = explain_without_line_numbers(&mut playground, Question::Key(2, "a".to_string()));
+    expect![""].assert_eq(&key);
+
+    // n1's role goes back to its timeout and the votes for it.
+    let role = explain_without_line_numbers(&mut playground, Question::Role(1));
+    expect![""].assert_eq(&role);
+}
+
+#[test]
+fn causes_are_traced_between_a_built_in_leader_and_a_program_follower() {
+    let mut playground = mixed_cluster_after_write(2);
+
+    // n1's key goes back to the client's request.
+    let key = explain_without_line_numbers(&mut playground, Question::Key(1, "a".to_string()));
+    expect![""].assert_eq(&key);
+
+    // n2's role goes back to its timeout and the votes for it.
+    let role = explain_without_line_numbers(&mut playground, Question::Role(2));
+    expect![""].assert_eq(&role);
+}
+
+#[test]
+fn a_lost_write_is_traced_back_to_its_acknowledgment_and_the_entry_that_replaced_it() {
+    // This version acknowledges a write as soon as the leader has appended it.
     let hasty = RAFT.replace("id, op });", "id, op }); node.reply(id, null);");
+
+    // n1 acknowledges `set a b` while it's isolated, and n2 then commits another entry 1.
     let script = "timeout n1; wait 100ms; partition n1; set a b via n1; wait 50ms; timeout n2; \
         wait 100ms; set c d via n2; wait 100ms";
-    let mut playground = after(&hasty, script);
-    let lost = why(&mut playground, Question::Broken("acknowledged-writes"));
-    assert!(
-        lost.contains("Saved: `a = b`") && lost.contains("n2 considers entry 1 committed"),
-        "{lost}"
-    );
+    let mut playground = after_script(&hasty, script);
+
+    let question = Question::Broken("acknowledged-writes");
+    expect![""].assert_eq(&explain_without_line_numbers(&mut playground, question));
 }
