@@ -8,7 +8,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_lab::{Lab, Survey};
 use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_time;
-use kvorum_sim::assert_replays_match::Run;
+use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, Workload};
 
 const SECONDS: u64 = 24;
