@@ -91,8 +91,10 @@ fn grading_rejects_too_many_responses_or_those_for_another_kind() {
     let five_problems = set(Kind::Possible, 5, 3);
     assert_eq!(five_problems.grade(&vec![None; 6]), Err(Error::DamagedResponse));
 
-    let response = generate(five_problems.problem_ids()[0]).key().clone();
-    assert_eq!(set(Kind::Vote, 5, 3).grade(&[Some(response)]), Err(Error::DamagedResponse));
+    let problems: Vec<_> = five_problems.problem_ids().into_iter().map(generate).collect();
+    let first_key = Some(problems[0].key().clone());
+    let responses = [first_key.clone(), first_key, Some(problems[2].initial_response()), None];
+    assert_eq!(set(Kind::Vote, 5, 3).grade(&responses), Err(Error::DamagedResponse));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The lines with which a server's process dies.
 
+use expect_test::expect;
+
 use super::{ReplayedImport, etcd_log, hashicorp_log, import_logs};
 use crate::TraceEventKind;
 
@@ -40,9 +42,9 @@ fn a_panic_about_lost_entries_is_explained_and_quoted_once() {
 
     let imported = import_logs(&[log.concat()]);
 
-    let explanation = "it crashes because it has lost entries that the leader believes it has";
-    assert_eq!(imported.crashes(), [&format!("n1: {explanation}: {LOST_ENTRIES} (1.log, line 2)")]);
-    assert_eq!(imported.phases(), ["n1 was a follower in term 4. lost-entries stop"]);
+    let [crash] = imported.crashes()[..] else { panic!("{:?}", imported.crashes()) };
+    expect![""].assert_eq(crash);
+    expect![""].assert_eq(&imported.phases().join("\n"));
     assert_eq!(imported.import.understood, [3]);
 }
 
@@ -146,13 +148,11 @@ fn a_leaders_crash_explains_the_next_election() {
     ]);
 
     let timed = format!("{leader}2025-03-01 10:00:10.0 C | wal: bad checksum");
-    let change = &import_logs(&[&timed, &successor]).changes()[1];
-    assert!(change.contains("1.500 s") && change.contains("n1 crash"), "{change}");
+    expect![""].assert_eq(&import_logs(&[&timed, &successor]).changes()[1]);
 
     // The leader may have run for long after its last line, so that line doesn't begin an outage.
     let untimed = format!("{leader}panic: bad page");
-    let change = &import_logs(&[&untimed, &successor]).changes()[1];
-    assert!(change.contains("0.500 s") && change.contains("n1 crash"), "{change}");
+    expect![""].assert_eq(&import_logs(&[&untimed, &successor]).changes()[1]);
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn vote_line(millis: u32, candidate: &str) -> String {
 
 #[test]
 fn a_second_vote_is_allowed_only_if_a_crash_kept_the_first_from_being_sent() {
-    // c votes for a in term 5, restarts in term 4, and votes for b.
+    // Node `c` votes for `a` in term 5, restarts in term 4, and votes for `b`.
     let voter = json_log(&[
         &vote_line(1, "a"),
         "5 c became follower at term 4",
@@ -36,12 +36,12 @@ fn a_second_vote_is_allowed_only_if_a_crash_kept_the_first_from_being_sent() {
     ]);
     import_logs(&[&voter]).assert_no_violations();
 
-    // It's a violation if a received the first vote...
+    // It's a violation if `a` received the first vote...
     let counted =
         json_log(&["0 a became candidate at term 5", "2 a received MsgVoteResp from c at term 5"]);
     assert_eq!(import_logs(&[&voter, &counted]).cluster.broken(), ["one-vote"]);
 
-    // ...or if c never restarted.
+    // ...or if `c` never restarted.
     assert_eq!(
         import_logs(&[json_log(&[&vote_line(1, "a"), &vote_line(9, "b")])]).cluster.broken(),
         ["one-vote"]

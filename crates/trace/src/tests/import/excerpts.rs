@@ -1,5 +1,6 @@
 //! Logs as people copy them: reversed, overlapping, cut, mixed, and from some of the nodes.
 
+use expect_test::expect;
 use kvorum_playground::ViewSource;
 
 use super::real::{SYSTEMS, map_lines, real_logs};
@@ -79,7 +80,7 @@ fn pastes_in_the_wrong_order_are_sorted() {
         (imported.states().as_str(), imported.cluster.now().as_millis()),
         ("n1 follower 5", 540_000)
     );
-    imported.assert_note("Moved 3 lines because parts of the file are out of order");
+    expect![""].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -87,9 +88,7 @@ fn a_first_line_with_a_cut_date_is_noted_and_does_not_distort_the_duration() {
     let read_cut = import_logs(&[excerpt("cut-first-line.log")]);
 
     assert_eq!(read_cut.cluster.now().as_millis(), 9_000);
-    read_cut.assert_note(
-        "1 line with a missing or incomplete date, beginning with 1.log, line 1: 025/03",
-    );
+    expect![""].assert_eq(&read_cut.notes());
 }
 
 #[test]
@@ -114,8 +113,7 @@ fn cutting_the_first_or_last_line_invents_no_node_violation_or_time() {
     }
 
     // Cutting "term 13" to "term 1" produces a note.
-    import_logs(&[&text[..text.len() - 2]])
-        .assert_note("Skipped 1 line that had been cut off, beginning with 1.log, line 3");
+    expect![""].assert_eq(&import_logs(&[&text[..text.len() - 2]]).notes());
 }
 
 #[test]
@@ -242,8 +240,7 @@ fn a_term_learned_before_its_election_reveals_a_time_zone_offset() {
             < imported.position_of("n2: it learns of a higher term from n1")
     );
     assert!(imported.cluster.now().as_millis() < 1_000);
-    imported
-        .assert_note("n2's clock is behind, so Kvorum shifted its timestamps by about 14400 s.");
+    expect![""].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -253,8 +250,7 @@ fn elections_out_of_term_order_are_noted_if_no_line_links_the_clocks() {
     // Another node wins the next term, but its clock is four hours behind.
     let later =
         log.replace("vault-2", "vault-1").replace("term=18", "term=19").replace("T10:", "T06:");
-    import_logs(&[log, later])
-        .assert_note("The leader of term 18 was elected long after the leader of term 19.");
+    expect![""].assert_eq(&import_logs(&[log, later]).notes());
 }
 
 #[test]
@@ -286,8 +282,8 @@ fn a_follower_that_names_a_second_leader_of_a_term_reveals_a_violation() {
     let contradictions = second.observation().contradictions();
     let fact = &contradictions[0].facts[1];
 
-    assert_eq!(fact.title, "n2 is the leader of term 7");
-    assert_eq!(fact.made_by.text, "A log line says so.");
+    expect![""].assert_eq(&fact.title);
+    expect![""].assert_eq(&fact.made_by.text);
     second.assert_logged("n2: n3 names it as the leader of term 7");
 
     // If the follower names it for the next term, there's no violation, even though the new
@@ -306,7 +302,7 @@ fn the_quorum_comes_from_a_member_list_rather_than_the_nodes_mentioned() {
     let log = excerpt("silent-leader.log");
     let unlisted = import_logs(&[&log]);
     assert_eq!(unlisted.names(), ["a1a1a1a1a1a1a1a1", "b2b2b2b2b2b2b2b2", "c3c3c3c3c3c3c3c3"]);
-    unlisted.assert_note("The quorum is unknown");
+    expect![""].assert_eq(&unlisted.notes());
     assert_eq!(unlisted.observation().view().summary.members, 0, "the page shows no quorum then");
 
     // A candidate shows no vote count either.
@@ -338,7 +334,7 @@ fn a_json_array_on_one_line_is_rejected() {
     let array = format!("[{}]", excerpt("second-leader.log").trim_end().replace('\n', ","));
     let why = try_import(&[array], &Options::default()).err().expect("a refusal").to_string();
 
-    assert!(why.starts_with("1.log, line 1: Kvorum reads JSON with one object per line"), "{why}");
+    expect![""].assert_eq(&why);
 }
 
 #[test]

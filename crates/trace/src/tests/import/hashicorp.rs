@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use expect_test::expect;
 use kvorum_raft::NodeId;
 use serde_json::Value;
 
@@ -84,7 +85,7 @@ fn vault_nodes_with_the_same_wildcard_address_are_named_after_their_files() {
 
     assert_eq!(imported.names(), ["1.log", "2.log"]);
     assert_eq!(imported.states(), "n1 follower 0, n2 leader 6");
-    assert!(imported.import.notes[0].starts_with("Kvorum couldn't determine the address of 1.log"));
+    expect![""].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -162,8 +163,7 @@ fn a_node_with_an_unlisted_address_is_matched_to_a_member_only_with_evidence() {
     // If it loses only alder, it could be birch or cedar.
     let unknown = import_logs(&[with(&[&lost[0]])]);
     assert_eq!(unknown.names(), ["192.0.2.12:7000", "alder.example:7000"]);
-    unknown.assert_note("192.0.2.12:7000 isn't in the member list");
-    unknown.assert_note("The quorum is unknown");
+    expect![""].assert_eq(&unknown.notes());
 
     // If it says that it isn't a member, it's a fourth node.
     let outsider = with(&["not part of stable configuration, aborting election"]);

@@ -1,5 +1,6 @@
 //! Why the leader changed: in the list of changes, and in the answer to *Why?*.
 
+use expect_test::expect;
 use kvorum_playground::{Input, ViewSource};
 
 use super::real::{SYSTEMS, real_logs};
@@ -120,19 +121,15 @@ fn a_line_without_a_node_id_is_attributed_in_concatenated_but_not_interleaved_lo
 
     // The warning is in the old leader's part of the file.
     let concatenated = import_logs(&[successor_log() + &leader]);
-    assert!(
-        concatenated.changes()[1].ends_with("n1 slow-disk, n2 timeout"),
-        "{:?}",
-        concatenated.changes()
-    );
+    expect![""].assert_eq(&concatenated.changes()[1]);
 
     // Once the lines are sorted by timestamp, either node could have written it.
     let all = successor_log() + &leader;
     let mut mixed: Vec<_> = all.lines().collect();
     mixed.sort_by_key(|line| &line[..21]);
     let mixed = import_logs(&[mixed.join("\n")]);
-    mixed.assert_note("Skipped 1 line from an unknown node, beginning with 1.log, line 2");
-    assert!(mixed.changes()[1].ends_with("? why n1 seemed unresponsive"), "{:?}", mixed.changes());
+    expect![""].assert_eq(&mixed.notes());
+    expect![""].assert_eq(&mixed.changes()[1]);
 }
 
 #[test]
@@ -144,11 +141,7 @@ fn an_isolated_nodes_earlier_timeouts_do_not_lengthen_the_outage() {
         import_logs(&[successor_log(), etcd_log(&timeouts.each_ref().map(String::as_str))]);
 
     // Only b's own election counts, from 05:01.0 to 05:01.2.
-    assert!(
-        imported.changes()[1].contains("after n1 had no known leader for at least 0.200 s"),
-        "{:?}",
-        imported.changes()
-    );
+    expect![""].assert_eq(&imported.changes()[1]);
 }
 
 #[test]
@@ -158,29 +151,22 @@ fn the_restart_of_a_follower_does_not_explain_a_silent_leader() {
         lastterm: 7]";
     let log = successor_log().replacen('\n', &format!("\n{}", etcd_log(&[start])), 1);
     let changes = import_logs(&[log]).changes();
-    assert!(
-        changes[1].ends_with("n1 stop, n1 timeout, ? why n2 seemed unresponsive"),
-        "{changes:?}"
-    );
+    expect![""].assert_eq(&changes[1]);
 }
 
 #[test]
 fn a_log_that_ends_during_an_election_leaves_the_leader_uncertain() {
     // Drop the line in which b wins.
     let log = successor_log().lines().take(3).collect::<Vec<_>>().join("\n");
-    let end = "A node started an election, but Kvorum found no winner. n1 timeout, ? whether n2 \
-               is still the leader";
-    assert_eq!(import_logs(&[log]).changes()[1], end);
+
+    expect![""].assert_eq(&import_logs(&[log]).changes()[1]);
 }
 
 #[test]
 fn a_log_that_ends_after_a_step_down_reports_no_new_leader() {
-    let end = "n1 is no longer the leader, and Kvorum found no new leader.";
+    let changes = import_logs(&[excerpt("pod-names.log")]).changes();
 
-    assert_eq!(
-        import_logs(&[excerpt("pod-names.log")]).changes()[1],
-        format!("{end} n1 lost-peer, n1 no-quorum, n2 timeout")
-    );
+    expect![""].assert_eq(&changes[1]);
 }
 
 #[test]
@@ -195,13 +181,8 @@ fn a_timeout_line_reveals_an_intermediate_leader_whose_log_is_missing() {
     let timeout = "2025/03/01 10:30:03 [WARN] raft: Heartbeat timeout from \"192.0.2.2:8300\" \
         reached, starting election\n";
     let log = log.replace("2025/03/01 10:30:03", &format!("{timeout}2025/03/01 10:30:03"));
-    let expected = [
-        "n2 has taken over from n1 by now; the time without a leader is unknown. n1 lost-peer, n1 \
-         no-quorum",
-        "n1 takes over from n2 in term 5, after n1 had no known leader for about 1 s. n1 timeout, ? \
-         why n2 seemed unresponsive",
-    ];
-    assert_eq!(import_logs(&[log]).changes(), expected);
+
+    expect![""].assert_eq(&import_logs(&[log]).changes().join("\n"));
 }
 
 #[test]
@@ -215,11 +196,8 @@ fn a_lost_peer_explains_a_timeout_only_if_it_is_the_node_that_timed_out() {
     };
 
     // It's b that times out, so losing c leaves the question open.
-    assert!(
-        change_after_losing("c")
-            .ends_with("n1 lost-peer, n2 timeout, ? why n1 seemed unresponsive")
-    );
-    assert!(change_after_losing("b").ends_with("n1 lost-peer, n2 timeout"));
+    expect![""].assert_eq(&change_after_losing("c"));
+    expect![""].assert_eq(&change_after_losing("b"));
 }
 
 #[test]
@@ -269,7 +247,7 @@ fn a_node_with_a_wildcard_address_still_identifies_its_former_leader() {
         import_logs(&[excerpt("heartbeat-timeout.log").replace("vault-2.example", "[::]")]);
 
     assert_eq!(imported.names(), ["1.log", "vault-0.example:8201"]);
-    assert!(imported.changes()[0].starts_with("n1 takes over from n2 in term 18"));
+    expect![""].assert_eq(&imported.changes()[0]);
 }
 
 #[test]
@@ -293,17 +271,8 @@ fn the_apps_event_log_lists_the_causes_before_the_leader_change() {
     let opened = import_logs(&[excerpt("slow-disk.log")]).observation();
     let news = opened.lines(0).filter(|line| line.is_news()).map(|line| line.sentence().text);
     let news: Vec<_> = news.filter(|text| text.contains(": it")).collect();
-    let expected = [
-        "n1: its disk is slow",
-        "n1: its heartbeats are late",
-        "n1: it can't reach n3",
-        "n1: it steps down",
-        "n2: it has taken over from n1 by now, in term 8, after n1 had no known leader for at least \
-         0.897 s.",
-    ];
 
-    assert_eq!(news.len(), expected.len(), "{news:#?}");
-    assert!(news.iter().zip(expected).all(|(text, start)| text.starts_with(start)), "{news:#?}");
+    expect![""].assert_eq(&news.join("\n"));
 }
 
 /// The leader of each sample was killed, then one was paused, and the last two were stopped.
@@ -372,9 +341,8 @@ fn symptoms_from_a_pattern_table_are_reported_as_causes() {
 
     let imported =
         try_import(&[log], &Options { patterns: table.ok(), ..Options::default() }).unwrap();
-    let change = "n2 takes over from n1 in term 2, after about 2 s without a leader.";
 
-    assert_eq!(imported.changes()[1], format!("{change} n1 lost-peer, n1 no-quorum"));
+    expect![""].assert_eq(&imported.changes()[1]);
 }
 
 /// The change from `a`, whose log has these lines, to `b`.

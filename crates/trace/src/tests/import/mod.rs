@@ -110,6 +110,11 @@ impl ReplayedImport {
         self.position_of(words);
     }
 
+    /// Returns the notes about the import, one on each line.
+    fn notes(&self) -> String {
+        self.import.notes.join("\n")
+    }
+
     /// Opens the trace as the app would, and seeks to its end.
     fn observation(&self) -> Observation {
         Observation::of_events(self.import.events.clone()).expect("events").at_end()

@@ -1,5 +1,7 @@
 //! Reporting lost leaders, and measuring an outage only as far as the lines prove it.
 
+use expect_test::expect;
+
 use super::{excerpt, hashicorp_log, import_logs};
 use crate::LeaderHistory;
 use crate::import::format_date;
@@ -60,38 +62,28 @@ fn announcing_an_already_known_leader_adds_no_change_or_node() {
 fn an_outage_is_measured_only_if_a_later_line_shows_that_it_continued() {
     // Without the announcement, n1 logs nothing about a leader after stepping down.
     let log = without_lines_containing(&excerpt("announced-leader.log"), "payload");
-    let end = "n1 is no longer the leader, and Kvorum found no new leader. n1 no-quorum";
-    assert_eq!(import_logs(&[&log]).changes(), [end]);
+    expect![""].assert_eq(&import_logs(&[&log]).changes().join("\n"));
 
     // A timeout 3 s later with an empty `last-leader` shows that it still had none.
     let timeout =
         "09:00:03.100Z [WARN] raft: heartbeat timeout reached, starting election: last-leader=";
     let log = log.replace("09:00:00.102Z [INFO]  agent.server: cluster leadership lost", timeout);
     let changes = import_logs(&[log]).changes();
-    assert!(changes[0].contains("n1 had no known leader for at least 3.000 s"), "{changes:?}");
+    expect![""].assert_eq(&changes[0]);
 }
 
 #[test]
 fn a_followers_log_shows_a_lost_leader_and_the_elections_that_follow() {
     let log = excerpt("lost-leader.log");
-    let lost = "n1 has lost its leader, n2, and Kvorum found no new one";
-    let elections = "; at least 2 elections, up to term 8, have no known winner.";
-    let causes = "n1 higher-term, ? why n3 had a higher term";
-
-    assert_eq!(
-        import_logs(&[&log]).changes()[1],
-        format!("{lost}; n1 had no known leader for at least 3.999 s{elections} {causes}")
-    );
+    expect![""].assert_eq(&import_logs(&[&log]).changes()[1]);
 
     // Without the later lines, only the loss is known.
-    assert_eq!(
-        import_logs(&[without_lines_containing(&log, "09:05:04")]).changes()[1],
-        format!("{lost}. {causes}")
-    );
+    let changes = import_logs(&[without_lines_containing(&log, "09:05:04")]).changes();
+    expect![""].assert_eq(&changes[1]);
 
     // Without the line about the loss, the elections are still counted.
     let changes = import_logs(&[without_lines_containing(&log, "lost leader")]).changes();
-    assert!(changes[1].contains(elections), "{changes:?}");
+    expect![""].assert_eq(&changes[1]);
 }
 
 #[test]

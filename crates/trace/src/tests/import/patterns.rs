@@ -56,18 +56,15 @@ fn each_course_test_is_a_run_and_the_worst_one_is_selected() {
 
     // If nothing went wrong, the last run is selected.
     import_logs(&[first.clone() + &last]).assert_no_violations();
-    assert_eq!(
-        note(first.clone() + &last),
-        "There are 2 runs. This is run 2, from 1.log, line 10: Test (3A): last ..."
-    );
+    expect![""].assert_eq(&note(first.clone() + &last));
 
     // A failed test takes priority.
     let failed = first.clone() + "--- FAIL: TestFirst3A (2.51s)\n";
-    assert!(note(failed.clone() + &last).contains("This is run 1"));
+    expect![""].assert_eq(&note(failed.clone() + &last));
 
     // A violation, here a second leader of term 1, takes priority over a failed test.
     let broken = course_test_log("broken", 0) + "003200 LEAD S1 Achieved majority for T:1\n";
-    assert!(note(failed + &broken + &last).contains("This is run 2"));
+    expect![""].assert_eq(&note(failed + &broken + &last));
 
     // An explicit choice overrides the default, if that run exists.
     let run = |run| try_import(&[first.clone() + &last], &Options { run, ..Options::default() });
@@ -100,7 +97,7 @@ fn leader_completeness_is_checked_if_the_patterns_capture_entry_terms() {
     let table = "appends {node} in {term} to {peer}: prev {prev}/{prev_term}, {count} more, \
         commit {commit}";
 
-    // a commits entry 5 in term 1, but the next leader's entry 5 is from term 2.
+    // Node `a` commits entry 5 in term 1, but the next leader's entry 5 is from term 2.
     let log = "a in 1 to b: prev 4/1, 1 more, commit 5\nb in 2 to c: prev 5/2, 0 more, commit 0";
     assert_eq!(import_with_table(table, &[log]).unwrap().cluster.broken(), ["leader-completeness"]);
 }
@@ -124,7 +121,7 @@ fn the_manuals_pattern_table_reads_its_example_log_also_as_a_dropped_file() {
 
     // An invalid table is an error, and a file that is no table isn't treated as one.
     let wrong = import_dropped(&[file("my.patterns", "\nleader"), file("1.log", log)]);
-    assert_eq!(wrong.unwrap().unwrap_err(), "my.patterns, line 2: the pattern is missing");
+    expect![""].assert_eq(&wrong.unwrap().unwrap_err());
     assert!(import_dropped(&[file("ann.txt", "answer=1.x"), file("1.log", log)]).is_none());
 }
 
@@ -183,7 +180,7 @@ fn an_invalid_pattern_is_rejected_with_its_line_number() {
 
 #[test]
 fn a_table_without_patterns_is_rejected() {
-    assert_eq!(Patterns::parse("# mine").unwrap_err(), "this file contains no patterns");
+    expect![""].assert_eq(&Patterns::parse("# mine").unwrap_err());
 }
 
 #[test]
@@ -191,8 +188,5 @@ fn the_first_line_that_exceeds_the_node_limit_is_rejected() {
     let log: String = (1..=60).map(|node| format!("node-{node} leads {node}\n")).collect();
     let why = import_with_table("leader {node} leads {term}", &[&log]).err().unwrap().to_string();
 
-    assert_eq!(
-        why,
-        "1.log, line 52: Kvorum can show at most 51 nodes, and `node-52` would exceed that limit"
-    );
+    expect![""].assert_eq(&why);
 }

@@ -3,6 +3,7 @@
 
 use std::fs;
 
+use expect_test::expect;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
 
@@ -147,7 +148,7 @@ fn a_clock_in_another_zone_is_corrected() {
 
     let [note] = &imported.import.notes[..] else { panic!("{:?}", imported.import.notes) };
 
-    assert!(note.starts_with("n2's clock is behind"), "{note}");
+    expect![""].assert_eq(note);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Deciding which node wrote a line. If that's unclear, the checks that depend on it are skipped.
 
+use expect_test::expect;
 use kvorum_playground::ViewSource;
 
 use super::{etcd_log, excerpt, hashicorp_log, import_logs};
@@ -42,8 +43,8 @@ fn a_pasted_hashicorp_section_that_names_no_node_is_skipped() {
 
     let imported = import_logs(&[format!("{leads}The second node:\n{other}")]);
 
-    assert_eq!(imported.phases(), ["n1 acted as the leader."]);
-    imported.assert_note("Skipped 1 line from an unknown node");
+    expect![""].assert_eq(&imported.phases().join("\n"));
+    expect![""].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -73,7 +74,7 @@ fn a_late_heartbeat_warning_without_a_node_id_shows_a_leader() {
     let late = import_logs(&[excerpt("late-heartbeat.log")]);
 
     assert_eq!((late.import.format, late.changes().len()), ("etcd logs", 0));
-    assert_eq!(late.phases(), ["n1 acted as the leader. late-heartbeat"]);
+    expect![""].assert_eq(&late.phases().join("\n"));
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn etcd_lines_without_a_node_id_are_attributed_to_their_hosts() {
 fn a_lost_peer_is_reported_even_if_the_line_has_no_node_id() {
     let lost = import_logs(&[etcd_log(&["00:00.0 rafthttp: peer b became inactive"])]);
 
-    assert_eq!(lost.phases(), ["n1 had an unknown role; it failed to reach n2. lost-peer"]);
+    expect![""].assert_eq(&lost.phases().join("\n"));
 }
 
 #[test]
@@ -117,5 +118,5 @@ fn a_follower_line_right_after_a_leader_line_makes_the_writer_unclear() {
 fn two_json_objects_on_one_line_are_skipped_as_a_cut_line() {
     let first_lines_joined = excerpt("lost-leader.log").replacen('\n', "", 1);
 
-    import_logs(&[first_lines_joined]).assert_note("Skipped 1 line that had been cut off");
+    expect![""].assert_eq(&import_logs(&[first_lines_joined]).notes());
 }
