@@ -80,7 +80,7 @@ fn a_correct_program_that_saves_data_passes_with_kills() {
 
 #[test]
 fn the_first_line_lists_a_forbidden_step_and_the_unchecked_properties() {
-    // n1 becomes the leader without an election, and has no log to check.
+    // Raft forbids a node to run without a timer. This program also has no log to check.
     let folder = Folder::with(&[("store.js", FORGETFUL)]);
 
     let report = folder.text("test store.js --faults none --runs 3", 0);
@@ -178,9 +178,11 @@ fn a_search_is_inconclusive_if_no_write_gets_a_response() {
     let reads_only = "({ request(node, id, op) { if (op.type === 'get') node.reply(id, null); } })";
     let folder = Folder::with(&[("reads.js", reads_only)]);
 
-    let report = folder.text("test --property linearizability --runs 3 reads.js", 2);
+    let report = folder.json("test --property linearizability --runs 3 reads.js", 2);
 
-    assert_has(&report, &["INCONCLUSIVE: only 0 of ", "linearizability: holds"]);
+    assert_eq!(report["outcome"], "inconclusive");
+    assert_has(&report["inconclusive"]["reason"].to_string(), &["only 0 of "]);
+    assert_eq!(report["judgments"]["linearizability"]["outcome"], "holds");
 }
 
 #[test]

@@ -385,10 +385,15 @@ fn labs_in_the_2017_and_2020_layouts_run_without_go_mod_or_the_testers_files() {
     assert_has(&report, &["Call passes a raft.CopyArgs to Raft.Copy"]);
 }
 
-/// Copies the Go program for Maelstrom, with a panic if a node's name is n0.
+/// Copies the Go program for Maelstrom, with a panic if a node's name is n0. The first caller
+/// compiles it for the others.
 fn maelstrom_program() -> Folder {
+    static COMPILED: OnceLock<()> = OnceLock::new();
     let panic_on_n0 = "if request.Dest == \"n0\" { panic(\"it is n0\") }; go answer(request)";
-    Folder::with_lab("maelstrom", &[("main.go", "go answer(request)", panic_on_n0)])
+    let folder = Folder::with_lab("maelstrom", &[("main.go", "go answer(request)", panic_on_n0)]);
+    let test = "test src -w lin-kv --node-count 3 --runs 1";
+    COMPILED.get_or_init(|| drop(folder.variant_output(test, BASELINE, 1)));
+    folder
 }
 
 #[test]

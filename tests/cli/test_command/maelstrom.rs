@@ -208,16 +208,15 @@ fn availability_is_the_share_of_answered_requests() {
     assert_has(&report, &["FAILED: availability was violated", ", 1 rejected"]);
 
     // ...but not for 50%.
-    let report = folder.text(&format!("{test} --availability 0.5 --test-count 2"), 0);
-    assert_has(&report, &["availability: holds", "1 run passed before this one"]);
+    let report = folder.json(&format!("{test} --availability 0.5 --test-count 2"), 0);
+    assert_eq!(report["judgments"]["availability"]["outcome"], "holds");
+    assert_has(&report["notes"].to_string(), &["1 run passed before this one"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_test_that_sends_no_requests_is_inconclusive() {
-    let folder = node_with_response(
-        "answer.update({} if body['type'] == 'write' else dict(type='error', code=10))",
-    );
+    let folder = node_with_response("pass");
     let test = format!("test --bin node --nodes 1 --time-limit 0.1 {LONG_TIMEOUT}");
 
     let report = folder.json(&format!("{test} --rate 0"), 2);
@@ -325,6 +324,8 @@ wire.serve(message)";
 #[ignore = "needs Python and Node.js"]
 fn log_net_flags_print_each_message() {
     let folder = node_with_response("pass");
+
+    // The second `--time-limit` overrides the first.
     let test = format!(
         "test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {LONG_TIMEOUT}"
     );
@@ -347,6 +348,8 @@ fn log_net_flags_print_each_message() {
 #[ignore = "needs Python and Node.js"]
 fn flags_for_unsupported_workloads_are_reported_as_having_no_effect() {
     let folder = node_with_response("pass");
+
+    // The second `--time-limit` overrides the first.
     let test = format!(
         "test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {LONG_TIMEOUT}"
     );

@@ -52,7 +52,8 @@ fn a_follower_that_does_not_commit_every_entry_violates_catch_up() {
             &["catch-up was violated", "this follower never commits entry"],
         );
 
-        assert_has(&folder.text("replay run.kvorum", 1), &["catch-up: VIOLATED"]);
+        let replayed = folder.json("replay run.kvorum", 1);
+        assert_eq!(replayed["judgments"]["catch-up"]["outcome"], "broken");
     }
 }
 
@@ -84,9 +85,10 @@ fn committing_entries_that_the_leader_has_not_confirmed_violates_safety() {
     // The follower commits up to the end of its own log, rather than the end of the message.
     let folder = folder_with_edit(PRE_VOTE, "min(m.settled, upto)", "min(m.settled, tip(s))");
 
-    let report = folder.text("test raft.js --runs 400", 1);
+    let report = folder.json("test raft.js --runs 400", 1);
 
-    assert_has(&report, &["FAILED: state-machine-safety", "the leader has not confirmed"]);
+    assert_eq!(report["failure"]["property"], "state-machine-safety");
+    assert_has(&report["wrong_step"].to_string(), &["the leader has not confirmed"]);
 }
 
 #[test]

@@ -7,14 +7,17 @@ use super::{BASELINE, assert_has, lab_with_log};
 fn a_failure_is_attributed_to_the_earliest_part_that_can_reproduce_it() {
     let folder = lab_with_log();
 
-    for (variant, verdict) in [
+    for (variant, part, property) in [
         // This lab holds no elections, so a partition is enough.
-        (BASELINE, "FAILED in part A (elections): liveness was violated"),
-        ("skip", "FAILED in part B (the log): program was violated"),
-        ("restart", "FAILED in part C (persistence): program was violated"),
+        (BASELINE, "A", "liveness"),
+        ("skip", "B", "program"),
+        ("restart", "C", "program"),
     ] {
-        let report = folder.variant_text("test . --part D --runs 200", variant, 1);
-        assert_has(&report, &[verdict, "found while testing part D (snapshots)"]);
+        let report = folder.variant_json("test . --part D --runs 200", variant, 1);
+
+        assert_eq!(report["part"], part, "{report}");
+        assert_eq!(report["failure"]["property"], property, "{report}");
+        assert_has(&report["notes"].to_string(), &["found while testing part D (snapshots)"]);
     }
 }
 

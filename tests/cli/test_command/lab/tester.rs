@@ -65,9 +65,10 @@ fn lab_with_tester() -> Folder {
 #[test]
 #[ignore = "needs Go"]
 fn a_lab_that_uses_the_testers_constants_passes_with_a_note_about_speed() {
-    let report = lab_with_tester().variant_text("test . --part D --runs 3", BASELINE, 0);
+    let report = lab_with_tester().variant_json("test . --part D --runs 3", BASELINE, 0);
 
-    assert_has(&report, &["catch-up: holds", "Kvorum doesn't check speed"]);
+    assert_eq!(report["judgments"]["catch-up"]["outcome"], "holds");
+    assert_has(&report["notes"].to_string(), &["Kvorum doesn't check speed"]);
 }
 
 #[test]
