@@ -150,7 +150,8 @@ async fn controls_smaller_than(page: &Page, min_size: f64) -> WebDriverResult<Ve
         return [...document.querySelectorAll('button, select, summary, a, input')].filter(it => {
             const box = it.getBoundingClientRect(), style = getComputedStyle(it);
             return box.width > 1 && box.height > 1 && style.visibility === 'visible'
-                && !it.closest('dialog:not([open])') && (box.width < min_size || box.height < min_size);
+                && !it.closest('dialog:not([open])')
+                && (box.width < min_size || box.height < min_size);
         }).map(it => {
             const box = it.getBoundingClientRect();
             return `${it.ariaLabel || it.innerText || it.id}: ${box.width} x ${box.height}`;

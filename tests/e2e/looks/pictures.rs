@@ -99,9 +99,10 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
     Ok(format!("the page looks different:\n{changed}\n{HOW_TO_ACCEPT}\n"))
 }
 
-/// With `--accept`, this deletes the obsolete screenshots instead of failing.
+/// With `--accept`, this deletes the obsolete screenshots instead of failing. The name has to
+/// start with `known_states_look`, which is how xtask selects the screenshot tests.
 #[test]
-fn known_states_account_for_every_stored_screenshot() {
+fn known_states_look_at_every_stored_screenshot() {
     let expected = BASELINES.iter().flat_map(|(name, _, scheme, sizes)| {
         sizes.iter().map(|size| state_named(name).screenshot_name(*size, *scheme))
     });

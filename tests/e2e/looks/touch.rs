@@ -35,7 +35,8 @@ async fn a_touchscreen_has_no_invisible_buttons_on_cards() -> Outcome {
             page.open_app("?seed=42&mode=watch&speed=1000").await?;
             page.wait_for_leader_except(&[]).await?;
 
-            let count_transparent_buttons = "return [...document.querySelectorAll('.card button')].filter(it => \
+            let count_transparent_buttons =
+                "return [...document.querySelectorAll('.card button')].filter(it => \
                 it.checkVisibility() && !it.checkVisibility({ opacityProperty: true })).length";
             assert_eq!(page.run_js(count_transparent_buttons).await?, 0);
 

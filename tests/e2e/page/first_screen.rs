@@ -217,7 +217,8 @@ async fn the_caption_highlights_its_node_and_why_explains_it() -> Outcome {
             let leader = page.wait_for_leader_except(&[]).await?;
             let elected = format!("n{leader} wins a majority and becomes leader");
             page.wait_for_text_in("region", "What has just happened", &elected).await?;
-            let highlighted_cards = "return [...document.querySelectorAll('.card[data-named]')].map(it => \
+            let highlighted_cards =
+                "return [...document.querySelectorAll('.card[data-named]')].map(it => \
                 it.ariaLabel).join()";
             assert_eq!(page.run_js(highlighted_cards).await?, format!("n{leader}"));
             page.wait_for_text_in("group", &format!("n{leader}"), "majority").await?;

@@ -17,7 +17,7 @@ const STALL_WRITES: &str = "IDBTransaction.prototype.commit = function () {
     window.isWriting = true;
 }";
 
-/// Closes the connection before its next transaction, as iOS callback with a page in the background.
+/// Closes the connection before its next transaction, as iOS does with a page in the background.
 const LOSE_CONNECTION: &str = "const begin = IDBDatabase.prototype.transaction;
     IDBDatabase.prototype.transaction = function (stores, mode) {
         if (mode === 'readwrite') {
@@ -191,8 +191,6 @@ async fn interrupting_a_run_while_it_opens_does_not_overwrite_it() -> Outcome {
 
             // Interrupt it by following a link. The next action goes to the link's run.
             let link = Playground::new(3, 10).bookmark().to_fragment();
-
-            // Let it finish opening. Only now does the run with seed 42 get a second action.
             start_opening_and_stall(page, "5 nodes, seed 42").await?;
             page.run_js(&format!("location.hash = '{link}'")).await?;
             unfreeze_app(page).await?;
@@ -209,7 +207,7 @@ async fn interrupting_a_run_while_it_opens_does_not_overwrite_it() -> Outcome {
             )
             .await?;
 
-            // Nothing else: the run continues in one entry.
+            // Let it finish opening. Only now does the run with seed 42 get a second action.
             start_opening_and_stall(page, "5 nodes, seed 42").await?;
             unfreeze_app(page).await?;
             page.click_node_button(5, "Kill").await?;
