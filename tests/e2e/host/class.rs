@@ -340,7 +340,7 @@ async fn a_host_who_reloads_during_a_challenge_keeps_their_progress() -> Outcome
             server.close_invitation(host).await?;
             host.wait_for_text_in("button", "Class 0", "Class").await?;
 
-            // The host takes the first of the two actions that solve the challenge.
+            // The host takes one action, which doesn't solve the challenge.
             open_lesson(host, "A quiet election").await?;
             host.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
             host.submit_palette_command("cut n4 -> n5").await?;

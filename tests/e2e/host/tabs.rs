@@ -1,15 +1,18 @@
 //! Tests how the server hands its cluster to a tab after a reload, and from one tab to another.
 
+use std::time::Duration;
+
 use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE};
 use driver::{Outcome, Page, Window, stories};
 use thirtyfour::error::WebDriverResult;
+use tokio::time::sleep;
 
 use super::servers::{curl_at, start_server};
 
 const OTHER_CLUSTER_NOTICE: &str = "HTTP clients are using a different cluster";
 
-/// Waits until the server has taken the cluster back from a tab that has left. Until then, it
-/// forwards requests to that tab, where they fail.
+/// Waits until the server has taken the cluster back from a tab that has left. A request that it
+/// forwards to that tab before noticing gets an error message instead of a list of nodes.
 async fn wait_until_server_runs_cluster(page: &Page, address: &str) -> WebDriverResult<()> {
     page.wait_until("the server to run the cluster", async || {
         // Unlike a request for a key, this one doesn't resume a paused cluster.
@@ -31,9 +34,11 @@ async fn a_paused_cluster_is_unchanged_after_leaving_the_page_and_reloading() ->
         page.click_node_button(2, "Kill").await?;
         page.click("button", "Undo").await?;
 
-        // While the tab is away, the server has the cluster and must keep it paused.
+        // While the tab is away, the server has the cluster and must keep it paused. The sleep
+        // gives it time to advance the cluster by mistake.
         page.open_blank_page().await?;
         wait_until_server_runs_cluster(page, &address).await?;
+        sleep(Duration::from_millis(300)).await;
 
         page.go_back().await?;
         page.reload().await?;
