@@ -89,8 +89,8 @@ mod tests {
 
     const DRIVER: &str = "#!/bin/sh\nexit 1\n";
 
-    /// A stand-in for Chrome for Testing, with one driver.
-    fn mirror() -> Url {
+    /// Starts a local stand-in for Chrome for Testing that offers only version 31 of the driver.
+    fn start_mirror() -> Url {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("http://{}/", listener.local_addr().unwrap());
         let downloads = ["linux64", "mac-arm64", "mac-x64"]
@@ -99,12 +99,14 @@ mod tests {
             r#"{{"versions":[{{"version":"31.0.1.2","downloads":{{"chromedriver":[{}]}}}}]}}"#,
             downloads.join(",")
         );
+
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         archive
             .start_file("chromedriver-linux64/chromedriver", SimpleFileOptions::default())
             .unwrap();
         archive.write_all(DRIVER.as_bytes()).unwrap();
         let archive = archive.finish().unwrap().into_inner();
+
         thread::spawn(move || {
             for mut client in listener.incoming().flatten() {
                 let lines = BufReader::new(&client).lines().map(Result::unwrap);
@@ -123,13 +125,23 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_driver_of_a_version_is_downloaded_and_no_other() {
+    async fn the_driver_of_the_requested_version_is_downloaded() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("chromedriver");
-        let refusal = fetch("chromedriver", "32", &file, Some(mirror())).await.unwrap_err();
-        assert_eq!(refusal.to_string(), "Couldn't download chromedriver 32");
-        assert!(!file.exists());
-        fetch("chromedriver", "31", &file, Some(mirror())).await.unwrap();
+
+        fetch("chromedriver", "31", &file, Some(start_mirror())).await.unwrap();
+
         assert_eq!(fs::read_to_string(&file).unwrap(), DRIVER);
+    }
+
+    #[tokio::test]
+    async fn a_version_that_the_mirror_lacks_is_an_error_and_leaves_no_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("chromedriver");
+
+        let error = fetch("chromedriver", "32", &file, Some(start_mirror())).await.unwrap_err();
+
+        assert_eq!(error.to_string(), "Couldn't download chromedriver 32");
+        assert!(!file.exists());
     }
 }

@@ -144,64 +144,78 @@ mod tests {
 
     use super::*;
 
-    fn archive(names: [&str; 3]) -> Archive {
+    /// An arbitrary modification time, as a Unix timestamp.
+    const MODIFIED_AT: u64 = 1_797_733_200;
+
+    fn modified_at() -> OffsetDateTime {
+        OffsetDateTime::from_unix_timestamp(MODIFIED_AT.try_into().unwrap()).unwrap()
+    }
+
+    /// Adds a file for each name, containing `this is NAME`, and then `b/hub` as an executable.
+    fn archive_with(names: [&str; 3]) -> Archive {
         let mut archive = Archive::default();
         for name in &names {
             archive.add_text(name, format!("this is {name}"));
         }
-        let program = File::Content { bytes: b"this is b/hub".to_vec(), mode: 0o755 };
-        archive.0.insert("b/hub".to_owned(), program);
+
+        let executable = File::Content { bytes: b"this is b/hub".to_vec(), mode: 0o755 };
+        archive.0.insert("b/hub".to_owned(), executable);
         archive
     }
 
     #[test]
-    fn the_same_files_give_the_same_bytes_in_whatever_order_they_came() {
-        let time = OffsetDateTime::from_unix_timestamp(1_797_733_200).unwrap();
-        let (one, other) = (archive(["a", "b/hub", "c"]), archive(["c", "b/hub", "a"]));
-        assert_eq!(one.to_zip(time).unwrap(), other.to_zip(time).unwrap());
-        let packed = one.to_tar_gz(time).unwrap();
-        assert_eq!(packed, other.to_tar_gz(time).unwrap());
+    fn the_order_of_adding_files_does_not_affect_the_archive() {
+        let forward = archive_with(["a", "b/hub", "c"]);
+        let backward = archive_with(["c", "b/hub", "a"]);
+        let time = modified_at();
 
-        let mut files = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
-        let entries = files.entries().unwrap().map(|entry| {
+        assert_eq!(forward.to_zip(time).unwrap(), backward.to_zip(time).unwrap());
+        assert_eq!(forward.to_tar_gz(time).unwrap(), backward.to_tar_gz(time).unwrap());
+    }
+
+    #[test]
+    fn a_tarball_keeps_each_files_path_mode_content_and_time() {
+        let packed = archive_with(["a", "b/hub", "c"]).to_tar_gz(modified_at()).unwrap();
+
+        let mut tarball = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
+        let mut unpacked = Vec::new();
+        for entry in tarball.entries().unwrap() {
             let mut entry = entry.unwrap();
             let mut text = String::new();
             entry.read_to_string(&mut text).unwrap();
-            let header = entry.header();
-            assert_eq!(header.mtime().unwrap(), 1_797_733_200);
-            (entry.path().unwrap().display().to_string(), header.mode().unwrap(), text)
-        });
+            let path = entry.path().unwrap().display().to_string();
+
+            assert_eq!(entry.header().mtime().unwrap(), MODIFIED_AT);
+            unpacked.push((path, entry.header().mode().unwrap(), text));
+        }
+
         let file = |name: &str, mode| (name.to_owned(), mode, format!("this is {name}"));
-        let files = [file("a", 0o644), file("b/hub", 0o755), file("c", 0o644)];
-        assert_eq!(entries.collect::<Vec<_>>(), files);
+        assert_eq!(unpacked, [file("a", 0o644), file("b/hub", 0o755), file("c", 0o644)]);
     }
 
     #[test]
-    fn a_program_has_its_other_names_as_links() {
+    fn an_executables_alias_is_a_link_in_the_tarball() {
+        let any_file = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml"));
         let mut archive = Archive::default();
-        archive
-            .add_executable(
-                "kvorum",
-                Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")),
-                &["hub"],
-            )
-            .unwrap();
-        let time = OffsetDateTime::from_unix_timestamp(1_797_733_200).unwrap();
-        let packed = archive.nest_in("a").to_tar_gz(time).unwrap();
-        let mut files = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
-        let entries = files.entries().unwrap().map(|entry| {
+        archive.add_executable("kvorum", any_file, &["hub"]).unwrap();
+
+        let packed = archive.nest_in("a").to_tar_gz(modified_at()).unwrap();
+
+        let mut tarball = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
+        let paths_and_targets = tarball.entries().unwrap().map(|entry| {
             let entry = entry.unwrap();
-            let to = entry.link_name().unwrap().map(|to| to.display().to_string());
-            (entry.path().unwrap().display().to_string(), to)
+            let target = entry.link_name().unwrap().map(|path| path.display().to_string());
+            (entry.path().unwrap().display().to_string(), target)
         });
-        let names =
+        let expected =
             [("a/hub".to_owned(), Some("kvorum".to_owned())), ("a/kvorum".to_owned(), None)];
-        assert_eq!(entries.collect::<Vec<_>>(), names);
+        assert_eq!(paths_and_targets.collect::<Vec<_>>(), expected);
     }
 
     #[test]
-    fn a_time_that_an_archive_cannot_hold_is_refused() {
-        let old = OffsetDateTime::from_unix_timestamp(0).unwrap();
-        assert!(archive(["a", "b", "c"]).to_zip(old).is_err());
+    fn a_time_before_1980_is_rejected_because_zip_cannot_store_it() {
+        let year_1970 = OffsetDateTime::from_unix_timestamp(0).unwrap();
+
+        assert!(archive_with(["a", "b", "c"]).to_zip(year_1970).is_err());
     }
 }

@@ -255,38 +255,47 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_choice_the_shortest_is_taken_and_never_less_than_is_asked() {
-        let names = |offered| {
+    fn the_fewest_preferred_licenses_that_satisfy_an_expression_are_chosen() {
+        let chosen = |offered| {
             choose_licenses(offered).unwrap().iter().map(|license| license.name).collect::<Vec<_>>()
         };
-        assert_eq!(names("Apache-2.0/MIT"), ["MIT"]);
-        assert_eq!(names("Apache-2.0 OR BSL-1.0"), ["BSL-1.0"]);
-        assert_eq!(names("(MIT OR Apache-2.0) AND Unicode-3.0"), ["MIT", "Unicode-3.0"]);
-        let refused = choose_licenses("GPL-3.0-only").unwrap_err().to_string();
-        assert!(refused.contains("GPL-3.0-only"), "{refused}");
+
+        assert_eq!(chosen("Apache-2.0/MIT"), ["MIT"]);
+        assert_eq!(chosen("Apache-2.0 OR BSL-1.0"), ["BSL-1.0"]);
+        assert_eq!(chosen("(MIT OR Apache-2.0) AND Unicode-3.0"), ["MIT", "Unicode-3.0"]);
+    }
+
+    #[test]
+    fn an_unacceptable_or_unknown_license_is_rejected() {
+        let error = choose_licenses("GPL-3.0-only").unwrap_err().to_string();
+        assert!(error.contains("GPL-3.0-only"), "{error}");
+
         assert!(choose_licenses("whatever").is_err());
     }
 
     #[test]
-    fn what_is_taken_is_allowed() {
-        let allowed = xtask::repository().unwrap().join("deny.toml");
-        let allowed = fs::read_to_string(allowed).unwrap();
+    fn deny_toml_allows_every_preferred_license() {
+        let deny_toml = fs::read_to_string(xtask::repository().unwrap().join("deny.toml")).unwrap();
+
         for license in PREFERRED_LICENSES {
-            assert!(allowed.contains(&format!("\"{license}\"")), "deny.toml misses {license}");
+            assert!(deny_toml.contains(&format!("\"{license}\"")), "add {license} to deny.toml");
         }
     }
 
     #[test]
-    fn the_page_names_its_libraries_and_their_authors() {
+    fn the_license_page_credits_the_apps_libraries_and_their_authors() {
         let root = xtask::repository().unwrap();
         let toolbox = Toolbox::without_tools(&root);
-        let page = generate_html(&toolbox, &["page"], xtask::tools::WASM_TARGET).unwrap();
-        for part in
+
+        let html = generate_html(&toolbox, &["page"], xtask::tools::WASM_TARGET).unwrap();
+
+        // Samples of an author, a library, a copyright notice, and a license text.
+        for sample in
             ["Justin Starry", ">slab ", "Copyright (c) 2019 Carl Lerche", "Boost Software License"]
         {
-            assert!(page.contains(part), "{part} is missing");
+            assert!(html.contains(sample), "{sample} is missing");
         }
-        assert!(!page.contains(">clap "), "what only the native program needs");
-        assert!(!page.contains("&lt;year&gt;"), "a text whose authors are missing");
+        assert!(!html.contains(">clap "), "only the native binary uses clap");
+        assert!(!html.contains("&lt;year&gt;"), "a copyright placeholder wasn't filled in");
     }
 }

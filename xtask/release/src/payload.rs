@@ -77,10 +77,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn repetition_is_compressed() {
-        let size = |content: &[u8]| compress(content).unwrap().len();
-        let once = size(b"a quorum is more than half");
-        let many = size(&b"a quorum is more than half".repeat(100));
-        assert!(once > 0 && many < 2 * once, "{once} {many}");
+    fn a_hundred_repetitions_compress_to_less_than_twice_the_size_of_one() {
+        let sentence = b"a quorum is more than half";
+
+        let once = compress(sentence).unwrap().len();
+        let repeated = compress(&sentence.repeat(100)).unwrap().len();
+
+        assert!(once > 0);
+        assert!(repeated < 2 * once, "{once} bytes grew to {repeated}");
     }
 }

@@ -182,17 +182,20 @@ mod tests {
     }
 
     #[test]
-    fn every_style_is_linked_once() {
+    fn index_html_links_to_every_style_sheet_exactly_once() {
         let root = crate::repository().unwrap();
-        let page = fs::read_to_string(root.join("index.html")).unwrap();
-        let styles = test_support::folder::list_files_recursively(root.join("styles"));
-        let start = r#"<link data-trunk rel="css""#;
-        let links = page.lines().filter(|line| line.trim().starts_with(start)).count();
-        assert!(links > 0 && links == styles.len(), "{links} styles are linked");
-        for file in styles {
-            let name = file.strip_prefix(&root).unwrap().to_string_lossy().replace('\\', "/");
-            let link = format!(r#"<link data-trunk rel="css" href="{name}">"#);
-            assert_eq!(page.matches(&link).count(), 1, "index.html needs this line once: {link}");
+        let html = fs::read_to_string(root.join("index.html")).unwrap();
+        let style_sheets = test_support::folder::list_files_recursively(root.join("styles"));
+
+        let link_start = r#"<link data-trunk rel="css""#;
+        let link_count = html.lines().filter(|line| line.trim().starts_with(link_start)).count();
+        assert!(link_count > 0);
+        assert_eq!(link_count, style_sheets.len(), "index.html needs one link per file in styles/");
+
+        for file in style_sheets {
+            let path = file.strip_prefix(&root).unwrap().to_string_lossy().replace('\\', "/");
+            let link = format!(r#"<link data-trunk rel="css" href="{path}">"#);
+            assert_eq!(html.matches(&link).count(), 1, "index.html needs this line once: {link}");
         }
     }
 }

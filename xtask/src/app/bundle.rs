@@ -129,20 +129,26 @@ mod tests {
 
     /// Bundles this repository's page with a dummy module.
     #[test]
-    fn the_page_names_its_files_and_nothing_is_left_for_trunk() {
-        let program = BoundModule { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
-        let (page, files) = bundle(&crate::repository().unwrap(), &program).unwrap();
-        assert!(!page.lines().any(is_for_trunk), "{page}");
-        let named: Vec<_> = crate::app::files::linked_files(&page).collect();
-        for name in &named {
+    fn bundling_replaces_trunks_tags_with_links_to_the_bundled_files() {
+        let module = BoundModule { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
+
+        let (html, files) = bundle(&crate::repository().unwrap(), &module).unwrap();
+
+        assert!(!html.lines().any(is_for_trunk), "{html}");
+        assert!(files.contains_key("service-worker.js"));
+
+        let links: Vec<_> = crate::app::files::linked_files(&html).collect();
+        for name in &links {
             assert!(files.contains_key(*name), "{name} is missing");
         }
-        for (beginning, end) in
+
+        // Each of these is linked once, with a fingerprint in the middle of its name.
+        for (prefix, suffix) in
             [("page-", ".js"), ("page-", "_bg.wasm"), ("tokens-", ".css"), ("boot-", ".js")]
         {
-            let is_it = |name: &&&str| name.starts_with(beginning) && name.ends_with(end);
-            assert_eq!(named.iter().filter(is_it).count(), 1, "{beginning}…{end}: {named:?}");
+            let matching =
+                links.iter().filter(|name| name.starts_with(prefix) && name.ends_with(suffix));
+            assert_eq!(matching.count(), 1, "{prefix}…{suffix}: {links:?}");
         }
-        assert!(files.contains_key("service-worker.js"));
     }
 }

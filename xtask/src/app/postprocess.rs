@@ -99,8 +99,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_has_one_tag_for_the_hub() {
+    fn the_backend_can_be_enabled_in_index_html() {
         let page = fs::read_to_string(crate::repository().unwrap().join("index.html")).unwrap();
+
         assert!(enable_backend(&page).unwrap().contains(BACKEND_ENABLED));
     }
 
@@ -114,9 +115,14 @@ mod tests {
                 <script src="{prefix}boot-3.js" type="module"></script>"#
             )
         };
+
         for prefix in ["./", "/", "/kvorum/", "/a/b/", "https://example.org/kvorum/"] {
             assert_eq!(with_relative_links(&page(prefix)).unwrap(), page("./"), "{prefix}");
         }
+    }
+
+    #[test]
+    fn html_without_the_apps_links_is_rejected() {
         assert!(with_relative_links("<html></html>").is_err());
     }
 }

@@ -69,27 +69,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_is_found_in_folders_too_and_reported_once() {
+    fn a_change_in_a_nested_folder_is_reported_once() {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path();
         fs::create_dir_all(folder.join("page/inside")).unwrap();
         fs::write(folder.join("Trunk.toml"), "[watch]\nwatch = [\"page\", \"gone\"]\n").unwrap();
         let file = File::create(folder.join("page/inside/file")).unwrap();
+
         let mut watcher = Watcher::new(folder).unwrap();
-        assert!(!watcher.poll());
+        assert!(!watcher.poll(), "nothing has changed yet");
 
         let later = last_change(folder).unwrap() + Duration::from_secs(60);
         file.set_modified(later).unwrap();
+
         assert_eq!(last_change(folder), Some(later));
         assert!(watcher.poll());
-        assert!(!watcher.poll());
-        assert_eq!(last_change(&folder.join("gone")), None);
+        assert!(!watcher.poll(), "the change was already reported");
     }
 
     #[test]
-    fn all_packages_and_contents_of_the_page_are_watched() {
+    fn a_missing_path_has_no_modification_time() {
+        let folder = tempfile::tempdir().unwrap();
+
+        assert_eq!(last_change(&folder.path().join("gone")), None);
+    }
+
+    #[test]
+    fn all_of_the_apps_sources_are_watched() {
         let root = crate::repository().unwrap();
         let watched = watched_paths(&root).unwrap();
+
         for name in ["src", "crates", "content", "assets", "styles", "index.html"] {
             assert!(watched.iter().any(|path| path == name), "{name} is not in {watched:?}");
         }

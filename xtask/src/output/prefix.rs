@@ -169,25 +169,31 @@ mod tests {
     fn standard_output_and_error_stay_in_order() {
         let mut lines = Vec::new();
         let mut command = shell("echo one; echo two >&2; echo three");
+
         for_each_line(&mut command, |line| lines.push(line.to_owned())).unwrap();
+
         assert_eq!(lines, ["one", "two", "three"]);
     }
 
     #[cfg(unix)]
     #[test]
-    fn a_failed_download_is_told_from_other_failures() {
-        let is_download =
-            |script| for_each_line(&mut shell(script), |_| {}).unwrap_err().is::<DownloadFailed>();
-        assert!(is_download(
-            "echo 'error: failed to get `yew` as a dependency of package'; exit 101"
-        ));
-        assert!(!is_download("echo 'error: could not compile `yew`'; exit 101"));
+    fn a_failed_download_is_distinguished_from_a_compile_error() {
+        let error_of = |script| for_each_line(&mut shell(script), |_| {}).unwrap_err();
+
+        let download =
+            error_of("echo 'error: failed to get `yew` as a dependency of package'; exit 101");
+        assert!(download.is::<DownloadFailed>());
+
+        let compilation = error_of("echo 'error: could not compile `yew`'; exit 101");
+        assert!(!compilation.is::<DownloadFailed>());
     }
 
     #[test]
-    fn the_latest_progress_of_cargo_is_read() {
+    fn the_last_cargo_progress_bar_on_a_line_is_parsed() {
+        // Cargo redraws its progress bar after each carriage return.
         let line = "    Building [>   ] 4/230: libm \r    Building [=>  ] 45/230: boa_gc, syn \
             \r   Compiling yew";
+
         assert_eq!(parse_progress(line), Some((45, 230)));
         assert_eq!(parse_progress("   Compiling yew v0.23.0"), None);
     }
@@ -196,6 +202,7 @@ mod tests {
     #[test]
     fn a_failure_names_the_command() {
         let error = PrefixedOutput::new("test").run(&mut shell("exit 3")).unwrap_err();
+
         assert!(error.to_string().contains("`sh -c exit 3` failed"), "{error}");
     }
 }

@@ -52,6 +52,7 @@ mod tests {
     #[test]
     fn a_failure_names_its_step() {
         let failed = Steps::new(3).run("one", || -> Result<()> { bail!("It is broken.") });
+
         assert_eq!(failed.unwrap_err().to_string(), "Step [1/3] failed: one.");
     }
 }

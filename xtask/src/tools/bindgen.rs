@@ -57,8 +57,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_lock_file_lookup_matches_whole_names() {
+    fn the_wasm_bindgen_version_is_read_from_cargo_lock() {
         let version = locked_version(&crate::repository().unwrap(), "wasm-bindgen").unwrap();
+
         assert!(version.starts_with("0.2."), "{version}");
+    }
+
+    #[test]
+    fn the_lock_file_lookup_matches_whole_names() {
+        let folder = tempfile::tempdir().unwrap();
+        let lock =
+            "name = \"log-macros\"\nversion = \"1.0.0\"\nname = \"log\"\nversion = \"2.0.0\"\n";
+        fs::write(folder.path().join("Cargo.lock"), lock).unwrap();
+
+        assert_eq!(locked_version(folder.path(), "log").unwrap(), "2.0.0");
     }
 }

@@ -165,9 +165,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn trunk_run_by_hand_uses_the_same_binaryen() {
+    fn trunk_toml_pins_the_same_binaryen_version() {
         let root = crate::repository().unwrap();
         let text = fs::read_to_string(root.join("Trunk.toml")).unwrap();
+
         let major = BINARYEN.trim_end_matches(".0");
         assert!(text.contains(&format!("wasm_opt = \"version_{major}\"")), "{text}");
     }

@@ -404,32 +404,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_prerequisite_costs_only_its_own_task_and_nothing_is_installed_for_that() {
+    fn a_missing_file_blocks_only_its_own_task_and_that_tasks_tools_are_not_installed() {
         let root = crate::repository().unwrap();
-        let [there, absent] =
-            ["Cargo.toml", "absent"].map(|path| Prerequisite::File(path.to_owned(), "that file"));
-        // An attempt to install it would leave a lock file.
-        let unknown = Prerequisite::Tool(Tool {
+        let existing_file = Prerequisite::File("Cargo.toml".to_owned(), "that file");
+        let missing_file = Prerequisite::File("absent".to_owned(), "that file");
+        let tool = Prerequisite::Tool(Tool {
             version: "none".to_owned(),
             program: "none",
             ..catalog::trunk()
         });
-        let tasks = [vec![there.clone()], vec![unknown, there, absent], Vec::new()];
-        let reported = RefCell::new(Vec::new());
+        let tasks =
+            [vec![existing_file.clone()], vec![tool, existing_file, missing_file], Vec::new()];
+
+        let blocked_tasks = RefCell::new(Vec::new());
         let (_, obstacles) =
-            install_for_tasks(&root, &tasks, |index, _| reported.borrow_mut().push(index)).unwrap();
-        assert_eq!(
-            obstacles,
-            [
-                None,
-                Some(format!(
-                    "{} is missing. Download that file to that path.",
-                    root.join("absent").display()
-                )),
-                None
-            ]
-        );
-        assert_eq!(reported.into_inner(), [1]);
+            install_for_tasks(&root, &tasks, |index, _| blocked_tasks.borrow_mut().push(index))
+                .unwrap();
+
+        let missing_path = root.join("absent");
+        let obstacle =
+            format!("{} is missing. Download that file to that path.", missing_path.display());
+        assert_eq!(obstacles, [None, Some(obstacle), None]);
+        assert_eq!(blocked_tasks.into_inner(), [1]);
+
+        // An attempt to install the tool would have left a lock file.
         assert!(!crate::tools::tool::cache_root().unwrap().join(".trunk-none.lock").exists());
     }
 }

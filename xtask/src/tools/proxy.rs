@@ -37,9 +37,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_users_own_exceptions_stay() {
+    fn loopback_hosts_are_added_to_the_users_exceptions_without_duplicates() {
         assert_eq!(with_loopback(","), "localhost,127.0.0.1");
         assert_eq!(with_loopback(".test, localhost,.test"), ".test,localhost,127.0.0.1");
+    }
+
+    #[test]
+    fn nothing_is_added_to_a_wildcard_because_curl_would_ignore_it() {
         assert_eq!(with_loopback("*,"), "*");
     }
 }

@@ -104,9 +104,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_clippy_of_the_oldest_supported_rust_is_pinned_clippy() {
-        let says = |version: &str| is_pinned_clippy(&["clippy".to_owned(), version.to_owned()]);
-        assert!(says(&format!("0.{}", env!("CARGO_PKG_RUST_VERSION"))));
-        assert!(!says("0.1.200") && !is_pinned_clippy(&[]));
+    fn only_the_clippy_of_the_oldest_supported_rust_counts_as_pinned() {
+        let version_output = |version: &str| ["clippy".to_owned(), version.to_owned()];
+        // Rust 1.95 comes with Clippy 0.1.95.
+        let pinned_version = format!("0.{}", env!("CARGO_PKG_RUST_VERSION"));
+
+        assert!(is_pinned_clippy(&version_output(&pinned_version)));
+        assert!(!is_pinned_clippy(&version_output("0.1.200")));
+        assert!(!is_pinned_clippy(&[]), "Clippy isn't installed");
     }
 }

@@ -217,25 +217,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ubuntu_and_its_descendants_get_their_own_packages() {
-        for system in ["ID=ubuntu\nID_LIKE=debian", "ID=pop\nID_LIKE=\"ubuntu debian\""] {
-            let names = ["chromium-browser", "chromium-chromedriver", "fonts-dejavu-core"];
-            assert_eq!(CHROME.apt_names(system), names);
+    fn ubuntu_and_its_derivatives_have_different_apt_packages_than_debian() {
+        let ubuntu_packages = ["chromium-browser", "chromium-chromedriver", "fonts-dejavu-core"];
+        for os_release in ["ID=ubuntu\nID_LIKE=debian", "ID=pop\nID_LIKE=\"ubuntu debian\""] {
+            assert_eq!(CHROME.apt_names(os_release), ubuntu_packages);
         }
+
         assert_eq!(CHROMEDRIVER.apt_names("ID=debian"), ["chromium-driver"]);
     }
 
+    /// The advice for installing `package` on a system whose only package manager is `manager`.
+    fn advice(package: Package, manager: &str) -> String {
+        package.install_advice_for("", |program| program == manager)
+    }
+
     #[test]
-    fn the_advice_has_the_command_of_this_system() {
-        let on = |package: Package, manager| {
-            package.install_advice_for("", |program| program == manager)
-        };
-        assert_eq!(on(GO, "dnf"), "`sudo dnf install golang`, or from https://go.dev/dl");
-        assert!(on(CHROME, "brew").starts_with("`brew install --cask google-chrome`"));
-        assert!(on(NODE, "apt-get").starts_with("`sudo apt-get install nodejs npm`"));
-        assert_eq!(on(GO, "apt-get"), "the download from https://go.dev/dl");
-        for manager in ["winget", "nix"] {
-            assert_eq!(on(ETCD, manager), "the download from https://etcd.io");
-        }
+    fn install_advice_uses_the_systems_package_manager() {
+        assert_eq!(advice(GO, "dnf"), "`sudo dnf install golang`, or from https://go.dev/dl");
+        assert!(advice(CHROME, "brew").starts_with("`brew install --cask google-chrome`"));
+        assert!(advice(NODE, "apt-get").starts_with("`sudo apt-get install nodejs npm`"));
+    }
+
+    #[test]
+    fn install_advice_falls_back_to_the_website_if_there_is_no_suitable_package() {
+        assert_eq!(advice(GO, "apt-get"), "the download from https://go.dev/dl");
+        assert_eq!(advice(ETCD, "winget"), "the download from https://etcd.io");
+        assert_eq!(advice(ETCD, "nix"), "the download from https://etcd.io");
     }
 }

@@ -40,21 +40,23 @@ fn is_running(process_id: &str) -> bool {
 }
 
 #[test]
-fn the_builds_end_with_the_command() {
+fn interrupting_serve_also_stops_its_builds() {
     let tools = tempfile::tempdir().unwrap();
     add_executable(&tools.path().join("cargo"), SLOW_CARGO);
     add_executable(&tools.path().join("rustc"), RUSTC);
     let path = format!("{}:{}", tools.path().display(), env::var("PATH").unwrap());
 
+    // Start the server, and wait for the fake compiler to write its process ID.
     let mut command = Command::new(env!("CARGO_BIN_EXE_xtask"));
     command.args(["serve", "--port", "0"]).env("PATH", path);
     let mut xtask = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    let record = tools.path().join("compiler");
-    wait_until("a build", || record.exists());
+    let pid_file = tools.path().join("compiler");
+    wait_until("a build", || pid_file.exists());
 
     Command::new("sh").args(["-c", &format!("kill -INT {}", xtask.id())]).status().unwrap();
 
+    // 130 is the conventional exit code after SIGINT.
     assert_eq!(xtask.wait().unwrap().code(), Some(130));
-    let compiler = fs::read_to_string(record).unwrap();
+    let compiler = fs::read_to_string(pid_file).unwrap();
     wait_until("the end of the build", || !is_running(compiler.trim()));
 }

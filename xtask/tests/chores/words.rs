@@ -3,14 +3,17 @@
 use std::process::Command;
 
 #[test]
-fn a_word_that_fits_no_step_and_no_test_lists_the_steps() {
-    let program = env!("CARGO_BIN_EXE_xtask");
-    let output = Command::new(program).args(["test", "no-such-word"]).output().expect("it starts");
-    let said = String::from_utf8(output.stderr).expect("text");
-    assert!(!output.status.success(), "{said}");
-    assert!(said.starts_with("error: `no-such-word` doesn't match any step or test."), "{said}");
+fn an_unknown_test_argument_fails_and_lists_the_steps() {
+    let xtask = env!("CARGO_BIN_EXE_xtask");
+
+    let output = Command::new(xtask).args(["test", "no-such-word"]).output().unwrap();
+
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success(), "{stderr}");
     assert!(
-        said.contains("\n  e2e           test the release build end to end in Chromium"),
-        "{said}"
+        stderr.starts_with("error: `no-such-word` doesn't match any step or test."),
+        "{stderr}"
     );
+    let e2e_row = "\n  e2e           test the release build end to end in Chromium";
+    assert!(stderr.contains(e2e_row), "{stderr}");
 }

@@ -58,16 +58,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comments_are_for_those_who_read_the_source() {
+    fn minifying_html_removes_comments_indentation_and_blank_lines() {
         let page = "<p>\n  <!-- One\n  line -->\n  <b>a</b> <!-- two --> c\n\n</p>\n";
+
         assert_eq!(minify_html(page), "<p>\n<b>a</b>  c\n</p>\n");
     }
 
     #[test]
-    fn what_the_page_begins_with_is_found() {
+    fn only_fingerprinted_styles_and_scripts_are_found() {
         let page = r#"<link href="./kvorum-0a.css"><link id="searcher" href="./searcher.js">
             <link href="./kvorum-1b.wasm"><script src="./boot-2c.js" type="module">"#;
-        let found = [("kvorum", "kvorum-0a.css", "css"), ("boot", "boot-2c.js", "js")];
-        assert_eq!(linked_styles_and_scripts(page), found);
+
+        let expected = [("kvorum", "kvorum-0a.css", "css"), ("boot", "boot-2c.js", "js")];
+        assert_eq!(linked_styles_and_scripts(page), expected);
     }
 }

@@ -138,39 +138,54 @@ fn current_commit(root: &Path) -> Option<String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_page_has_one_of_each_to_change() {
-        let file = xtask::repository().unwrap().join("index.html");
-        let page = fs::read_to_string(file).unwrap();
-        assert!(replace_once(&page, INERT_CSP, ACTIVE_CSP).unwrap().contains(ACTIVE_CSP));
-        let page = with_public_url(&page, "https://example.org/kvorum").unwrap();
-        let picture =
-            r#"<meta property="og:image" content="https://example.org/kvorum/kvorum-light.png">"#;
-        assert!(page.contains(picture), "{page}");
-        assert!(page.contains(r#"property="og:url" content="https://example.org/kvorum/">"#));
+    fn read_index_html() -> String {
+        fs::read_to_string(xtask::repository().unwrap().join("index.html")).unwrap()
     }
 
     #[test]
-    fn what_is_no_address_is_refused() {
-        for address in ["", "example.org", "https://a\"b", "ftp://example.org"] {
-            assert!(
-                with_public_url(&format!("{PREVIEW_IMAGE_PREFIX}x\"></head>"), address).is_err(),
-                "{address}"
-            );
+    fn the_content_security_policy_in_index_html_can_be_activated() {
+        let html = replace_once(&read_index_html(), INERT_CSP, ACTIVE_CSP).unwrap();
+
+        assert!(html.contains(ACTIVE_CSP));
+    }
+
+    #[test]
+    fn the_public_url_goes_into_the_link_preview_tags() {
+        let html = with_public_url(&read_index_html(), "https://example.org/kvorum").unwrap();
+
+        let image_tag =
+            r#"<meta property="og:image" content="https://example.org/kvorum/kvorum-light.png">"#;
+        assert!(html.contains(image_tag), "{html}");
+        assert!(html.contains(r#"property="og:url" content="https://example.org/kvorum/">"#));
+    }
+
+    #[test]
+    fn a_public_url_must_be_a_plain_http_url() {
+        let html = format!("{PREVIEW_IMAGE_PREFIX}x\"></head>");
+
+        for url in ["", "example.org", "https://a\"b", "ftp://example.org"] {
+            assert!(with_public_url(&html, url).is_err(), "{url}");
         }
     }
 
     #[test]
-    fn a_release_says_its_commit_where_there_is_one() {
-        let page = with_release_info("<head></head>", Some("0123456789")).unwrap();
-        assert!(page.contains(r#"<meta name="kvorum-commit" content="0123456789">"#), "{page}");
-        assert!(page.contains(r#"<link rel="license" href="./licences.html">"#), "{page}");
-        let plain = with_release_info("<head></head>", None).unwrap();
-        assert!(!plain.contains("kvorum-commit") && plain.contains("licences.html"), "{plain}");
+    fn a_release_names_its_commit_and_links_to_the_licenses() {
+        let html = with_release_info("<head></head>", Some("0123456789")).unwrap();
+
+        assert!(html.contains(r#"<meta name="kvorum-commit" content="0123456789">"#), "{html}");
+        assert!(html.contains(r#"<link rel="license" href="./licences.html">"#), "{html}");
     }
 
     #[test]
-    fn a_page_without_it_is_refused() {
+    fn a_release_without_a_commit_still_links_to_the_licenses() {
+        let html = with_release_info("<head></head>", None).unwrap();
+
+        assert!(!html.contains("kvorum-commit"), "{html}");
+        assert!(html.contains("licences.html"), "{html}");
+    }
+
+    #[test]
+    fn html_without_a_content_security_policy_is_rejected() {
         assert!(replace_once("<html></html>", INERT_CSP, ACTIVE_CSP).is_err());
     }
 }

@@ -67,8 +67,14 @@ mod tests {
     const TEMPLATE: &str = include_str!("../../../../assets/workers/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
-    /// The page and the worker that `enable_caching` produces from a folder with these styles.
-    fn released(styles: &str) -> (String, String) {
+    struct Release {
+        html: String,
+        /// The `RELEASE` constant in the service worker, which lists the files to cache.
+        manifest: serde_json::Value,
+    }
+
+    /// Runs `enable_caching` on a small app whose only style sheet, `a.css`, contains `styles`.
+    fn release_with_styles(styles: &str) -> Release {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path();
         fs::create_dir_all(folder.join("folder")).unwrap();
@@ -81,40 +87,58 @@ mod tests {
         ] {
             fs::write(folder.join(name), text).unwrap();
         }
-        let page = enable_caching(folder, HEAD).unwrap();
+
+        let html = enable_caching(folder, HEAD).unwrap();
         let worker = fs::read_to_string(folder.join(SERVICE_WORKER)).unwrap();
-        (page, worker)
+        Release { html, manifest: parse_manifest(&worker) }
     }
 
-    fn list_of(worker: &str) -> serde_json::Value {
-        let (_, list) = worker.split_once("const RELEASE = ").unwrap();
-        serde_json::from_str(list.split_once(';').unwrap().0).unwrap()
+    fn parse_manifest(worker: &str) -> serde_json::Value {
+        let (_, rest) = worker.split_once("const RELEASE = ").unwrap();
+        serde_json::from_str(rest.split_once(';').unwrap().0).unwrap()
     }
 
     #[test]
-    fn the_worker_knows_each_file_of_the_release_but_the_page_and_itself() {
-        let (page, worker) = released("abc");
-        let list = list_of(&worker);
-        let files = list["files"].as_object().unwrap();
-        let abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-        assert_eq!(files["a.css"], abc);
+    fn the_service_worker_lists_the_files_to_cache_with_their_hashes() {
+        let release = release_with_styles("abc");
+
+        // The HTML, the preview image, and the service worker itself aren't listed.
+        let files = release.manifest["files"].as_object().unwrap();
         let searcher = format!("searcher-{}.js", fingerprint(b"search()"));
         assert_eq!(files.keys().collect::<Vec<_>>(), ["a.css", &searcher]);
-        assert!(page.contains(&format!("href=\"./{searcher}\"")), "{page}");
-        let build = list["build"].as_str().unwrap();
-        assert!(page.contains(&format!("name=\"kvorum-build\" content=\"{build}\"")), "{page}");
+
+        let sha256_of_abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        assert_eq!(files["a.css"], sha256_of_abc);
     }
 
     #[test]
-    fn another_file_makes_another_build() {
-        let build = |styles| list_of(&released(styles).1)["build"].clone();
-        assert_eq!(build("a{}"), build("a{}"));
-        assert_ne!(build("a{}"), build("a{} "));
+    fn the_html_links_to_the_fingerprinted_search_worker() {
+        let html = release_with_styles("abc").html;
+
+        let searcher = format!("searcher-{}.js", fingerprint(b"search()"));
+        assert!(html.contains(&format!("href=\"./{searcher}\"")), "{html}");
     }
 
     #[test]
-    fn the_page_has_what_is_changed() {
+    fn the_html_and_the_service_worker_have_the_same_build_id() {
+        let Release { html, manifest } = release_with_styles("abc");
+
+        let build_id = manifest["build"].as_str().unwrap();
+        assert!(html.contains(&format!("name=\"kvorum-build\" content=\"{build_id}\"")), "{html}");
+    }
+
+    #[test]
+    fn the_build_id_changes_only_when_a_file_does() {
+        let build_id = |styles| release_with_styles(styles).manifest["build"].clone();
+
+        assert_eq!(build_id("a{}"), build_id("a{}"));
+        assert_ne!(build_id("a{}"), build_id("a{} "));
+    }
+
+    #[test]
+    fn index_html_has_exactly_one_of_each_tag_that_caching_edits() {
         let page = include_str!("../../../../index.html");
+
         assert_eq!(page.matches(&format!("href=\"./{SEARCH_WORKER}\"")).count(), 1);
         assert_eq!(page.matches("</head>").count(), 1);
     }

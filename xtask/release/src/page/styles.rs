@@ -142,11 +142,30 @@ fn linked_style_sheet(line: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
+    /// Tells `merge` that the WebAssembly module is split.
+    const DEFERRED_MODULE_LINK: &str = "<link id=\"kvorum-later\">";
+
+    /// Writes each `(stem, css)` to a file, and returns the HTML that links to them in that order.
+    fn write_and_link(folder: &Path, style_sheets: &[(&str, &str)]) -> String {
+        let mut html = String::new();
+        for (stem, css) in style_sheets {
+            fs::write(folder.join(format!("{stem}.css")), css).unwrap();
+            html += &format!("<link rel=\"stylesheet\" href=\"./{stem}.css\" integrity=\"\"/>\n");
+        }
+        html
+    }
+
+    /// Reads the files that `html` links to whose names start with `prefix`.
+    fn read_linked(folder: &Path, html: &str, prefix: &str) -> Vec<String> {
+        let names = linked_files(html).filter(|name| name.starts_with(prefix));
+        names.map(|name| fs::read_to_string(folder.join(name)).unwrap()).collect()
+    }
+
     /// With such a rule, adding or removing any element makes the browser recompute the styles of
     /// all buttons, chips and paragraphs, which takes a slow phone longer than a frame. Use a
     /// sibling selector instead.
     #[test]
-    fn no_rule_asks_what_the_whole_page_has() {
+    fn no_css_rule_uses_the_has_selector_on_the_whole_page() {
         for file in test_support::folder::list_files_recursively(
             xtask::repository().unwrap().join("styles"),
         ) {
@@ -177,55 +196,63 @@ mod tests {
     }
 
     #[test]
-    fn styles_become_one_file_in_their_order() {
+    fn style_sheets_are_merged_into_one_file_in_link_order() {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path();
-        fs::write(folder.join("b.css"), "b{}").unwrap();
-        fs::write(folder.join("a.css"), "a{}").unwrap();
-        let link =
-            |name| format!("<link rel=\"stylesheet\" href=\"./{name}.css\" integrity=\"\"/>\n");
-        let page = format!("<head>\n{}<meta>\n{}</head>", link("b"), link("a"));
-        let page = merge(folder, &page).unwrap();
+        let link_b = write_and_link(folder, &[("b", "b{}")]);
+        let link_a = write_and_link(folder, &[("a", "a{}")]);
+
+        let html = merge(folder, &format!("<head>\n{link_b}<meta>\n{link_a}</head>")).unwrap();
+
         let files: Vec<_> =
             fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
         assert_eq!(files.len(), 1, "{files:?}");
         assert_eq!(fs::read_to_string(&files[0]).unwrap(), "b{}a{}");
-        let name = files[0].file_name().unwrap().to_string_lossy();
-        let linked = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
-        assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
-        assert!(merge(folder, "<head></head>").is_err());
 
-        // If the module is split, the app starts without the deferred module's styles.
-        for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
-            fs::write(folder.join(format!("{name}.css")), style).unwrap();
-        }
-        let later = "<link id=\"kvorum-later\">";
-        let page = format!("{}{}{}{later}", link("card-1"), link("charts-2"), link("modes-3"));
-        let page = merge(folder, &page).unwrap();
-        let read = |stem: &str| {
-            let (_, rest) = page.split_once(&format!("href=\"./{stem}-")).unwrap();
-            let name = format!("{stem}-{}", rest.split('"').next().unwrap());
-            fs::read_to_string(folder.join(name)).unwrap()
-        };
-        assert_eq!([read("kvorum"), read("later")], ["a{}c{}", "a{}b{}c{}"]);
+        // The new link takes the place of the first old one.
+        let name = files[0].file_name().unwrap().to_string_lossy();
+        let new_link = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
+        assert_eq!(html, format!("<head>\n{new_link}<meta>\n</head>"));
     }
 
     #[test]
-    fn later_styles_come_in_several_files_in_their_order() {
+    fn html_without_style_sheets_is_rejected() {
+        let folder = tempfile::tempdir().unwrap();
+
+        assert!(merge(folder.path(), "<head></head>").is_err());
+    }
+
+    #[test]
+    fn a_split_app_starts_without_the_deferred_modules_styles() {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path();
-        let styles = ["a", "b", "c", "d", "e"].map(|name| (name, name.repeat(MAX_BYTES / 2)));
-        let mut page = "<link id=\"kvorum-later\">\n".to_owned();
-        for (name, style) in &styles {
-            fs::write(folder.join(format!("{name}.css")), style).unwrap();
-            page += &format!("<link rel=\"stylesheet\" href=\"./{name}.css\">\n");
+        // Of these, only `charts` is listed in `LATER`.
+        let links =
+            write_and_link(folder, &[("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")]);
+
+        let html = merge(folder, &format!("{links}{DEFERRED_MODULE_LINK}")).unwrap();
+
+        assert_eq!(read_linked(folder, &html, "kvorum-"), ["a{}c{}"]);
+        assert_eq!(read_linked(folder, &html, "later-"), ["a{}b{}c{}"]);
+    }
+
+    #[test]
+    fn deferred_styles_are_split_at_the_size_limit_and_keep_their_order() {
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
+        let mut html = format!("{DEFERRED_MODULE_LINK}\n");
+        let mut all_css = String::new();
+        for stem in ["a", "b", "c", "d", "e"] {
+            let css = stem.repeat(MAX_BYTES / 2);
+            html += &write_and_link(folder, &[(stem, css.as_str())]);
+            all_css += &css;
         }
-        let page = merge(folder, &page).unwrap();
-        let later = linked_files(&page).filter(|name| name.starts_with("later-"));
-        let parts: Vec<_> =
-            later.map(|file| fs::read_to_string(folder.join(file)).unwrap()).collect();
-        let sizes: Vec<_> = parts.iter().map(String::len).collect();
+
+        let html = merge(folder, &html).unwrap();
+
+        let chunks = read_linked(folder, &html, "later-");
+        let sizes: Vec<_> = chunks.iter().map(String::len).collect();
         assert_eq!(sizes, [MAX_BYTES, MAX_BYTES, MAX_BYTES / 2]);
-        assert!(parts.concat() == styles.map(|(_, style)| style).concat());
+        assert!(chunks.concat() == all_css, "the styles are out of order");
     }
 }

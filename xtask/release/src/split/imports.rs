@@ -48,7 +48,7 @@ mod tests {
 
     use super::*;
 
-    fn program(names: [&str; 2]) -> Vec<u8> {
+    fn module_importing(names: [&str; 2]) -> Vec<u8> {
         let (mut types, mut imports) = (TypeSection::new(), ImportSection::new());
         types.ty().function([], []);
         for name in names {
@@ -60,10 +60,20 @@ mod tests {
     }
 
     #[test]
-    fn program_and_script_agree_on_the_numbers() {
-        let named = program(["now_ab", "now_a"]);
-        let both = shorten_names(&named, "{ now_a: f, now_ab: g }").unwrap();
-        assert_eq!(both, (program(["1", "0"]), "{ 0: f, 1: g }".to_owned()));
-        assert!(shorten_names(&named, "{ now_a: f }").is_err());
+    fn an_import_gets_the_same_short_name_in_the_module_and_the_script() {
+        // One name is a prefix of the other, which mustn't confuse the replacement.
+        let module = module_importing(["now_ab", "now_a"]);
+
+        let (module, script) = shorten_names(&module, "{ now_a: f, now_ab: g }").unwrap();
+
+        assert_eq!(module, module_importing(["1", "0"]));
+        assert_eq!(script, "{ 0: f, 1: g }");
+    }
+
+    #[test]
+    fn an_import_that_the_script_lacks_is_an_error() {
+        let module = module_importing(["now_ab", "now_a"]);
+
+        assert!(shorten_names(&module, "{ now_a: f }").is_err());
     }
 }

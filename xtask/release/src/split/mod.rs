@@ -308,53 +308,67 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_named_comes_later_but_not_what_others_may_share() {
+    fn a_prefix_defers_the_functions_methods_and_components_under_it() {
         let list = LaterList::parse("# words\n\na::b::\na::T>::far\n!a::b::near\n");
-        for name in ["a::b::c::far", "<a::b::T>::far", "<a::b::T as core::fmt::Display>::fmt"] {
-            assert!(list.defers(name), "{name}");
-        }
-        assert!(list.defers("<a::T>::far::{closure#0}"));
-        assert!(list.defers("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
-        for name in [
-            "a::c",
-            "a::b::near",
-            "<a::b::T as core::clone::Clone>::clone",
-            "<a::b::T as <[_]>::to_vec_in::ConvertVec>::to_vec",
-            "core::f::<a::b::T>",
+
+        for path in [
+            "a::b::c::far",
+            "<a::b::T>::far",
+            "<a::b::T as core::fmt::Display>::fmt",
+            "<a::T>::far::{closure#0}",
+            "<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount",
         ] {
-            assert!(!list.defers(name), "{name}");
+            assert!(list.defers(path), "{path}");
         }
+    }
+
+    #[test]
+    fn unlisted_excepted_and_possibly_shared_functions_are_not_deferred() {
+        let list = LaterList::parse("# words\n\na::b::\na::T>::far\n!a::b::near\n");
+
+        assert!(!list.defers("a::c"), "it isn't listed");
+        assert!(!list.defers("core::f::<a::b::T>"), "only its type argument is listed");
+        assert!(!list.defers("a::b::near"), "it's an exception");
+
+        // The linker may have merged these with another type's identical functions.
+        assert!(!list.defers("<a::b::T as core::clone::Clone>::clone"));
+        assert!(!list.defers("<a::b::T as <[_]>::to_vec_in::ConvertVec>::to_vec"));
     }
 
     #[test]
     fn an_exception_can_have_exceptions() {
         let list = LaterList::parse("a::\n!a::state::\na::state::update\n");
+
         assert!(list.defers("a::menu::view"));
         assert!(!list.defers("a::state::is_open"));
         assert!(list.defers("a::state::update"));
     }
 
     #[test]
-    fn a_line_or_an_exception_that_matches_nothing_is_an_error() {
+    fn lines_and_exceptions_that_match_no_function_are_reported() {
         let list = LaterList::parse("a::T>::\n!a::T>::near\n!a::T>::renamed\ngone::\n");
-        let lines = list.unmatched_lines(&["<a::T>::far", "<a::T>::near"]);
-        let error = report_unmatched(&lines, true).unwrap_err().to_string();
+
+        let unmatched = list.unmatched_lines(&["<a::T>::far", "<a::T>::near"]);
+
+        let error = report_unmatched(&unmatched, true).unwrap_err().to_string();
         assert!(error.ends_with(":\n  gone::\n  !a::T>::renamed"), "{error}");
-        report_unmatched(&lines, false).unwrap();
-        report_unmatched(&[], true).unwrap();
+        report_unmatched(&unmatched, false).expect("in warning mode, they aren't an error");
+        report_unmatched(&[], true).expect("there's nothing to report");
     }
 
     #[test]
-    fn a_module_that_cannot_be_read_stays_whole() {
-        let later_version = b"\0asm\x02\0\0\0";
-        assert!(try_split(later_version, later_version, "").is_err());
-        assert!(split_or_warn(later_version, later_version, "").is_none());
+    fn a_module_that_cannot_be_parsed_is_left_unsplit() {
+        let unknown_wasm_version = b"\0asm\x02\0\0\0";
+
+        assert!(try_split(unknown_wasm_version, unknown_wasm_version, "").is_err());
+        assert!(split_or_warn(unknown_wasm_version, unknown_wasm_version, "").is_none());
     }
 
     #[test]
-    fn a_link_of_the_page_is_found_by_its_id() {
+    fn a_linked_file_is_found_by_the_links_id() {
         let page = "<link id=\"a\" href=\"./x.js\">\n\
             <link id=\"kvorum-wasm\" href=\"./y.wasm\" as=\"fetch\">";
+
         assert_eq!(linked_file(page, "kvorum-wasm").unwrap(), "y.wasm");
         assert!(linked_file(page, "b").is_err());
     }

@@ -149,30 +149,48 @@ mod tests {
     use super::*;
     use crate::tools::WASM_TARGET;
 
+    fn parse_options(line: &str) -> Result<Options, clap::Error> {
+        Options::try_parse_from(line.split_whitespace())
+    }
+
     #[test]
-    fn the_options_are_read_as_trunk_reads_them_and_are_explained() {
-        let read = |line: &str| Options::try_parse_from(line.split_whitespace());
-        let usual = || Options {
+    fn options_are_parsed_with_trunks_syntax() {
+        let defaults = || Options {
             port: DEFAULT_PORT,
             addresses: Vec::new(),
             open: false,
             cargo_profile: DEFAULT_PROFILE.to_owned(),
         };
-        assert_eq!(read("").unwrap(), usual());
-        assert_eq!(read("--open -p 9000").unwrap(), Options { port: 9000, open: true, ..usual() });
-        assert_eq!(read("--port=9001").unwrap().port, 9001);
-        assert_eq!(read("--address 127.0.0.2 -a ::1").unwrap().addresses.len(), 2);
-        assert_eq!(read("--address here").unwrap_err().kind(), ErrorKind::ValueValidation);
-        assert_eq!(read("--port many").unwrap_err().kind(), ErrorKind::ValueValidation);
-        assert_eq!(read("--release").unwrap_err().kind(), ErrorKind::UnknownArgument);
+
+        assert_eq!(parse_options("").unwrap(), defaults());
+        assert_eq!(
+            parse_options("--open -p 9000").unwrap(),
+            Options { port: 9000, open: true, ..defaults() }
+        );
+        assert_eq!(parse_options("--port=9001").unwrap().port, 9001);
+        assert_eq!(parse_options("--address 127.0.0.2 -a ::1").unwrap().addresses.len(), 2);
+    }
+
+    #[test]
+    fn invalid_values_and_unknown_options_are_rejected() {
+        let error_kind = |line: &str| parse_options(line).unwrap_err().kind();
+
+        assert_eq!(error_kind("--address here"), ErrorKind::ValueValidation);
+        assert_eq!(error_kind("--port many"), ErrorKind::ValueValidation);
+        assert_eq!(error_kind("--release"), ErrorKind::UnknownArgument);
+    }
+
+    #[test]
+    fn the_help_mentions_every_option() {
         for option in Options::command().get_arguments() {
             assert!(HELP.contains(&format!("--{}", option.get_long().unwrap())), "{option}");
         }
     }
 
     #[test]
-    fn trunk_has_the_same_port_and_shares_the_build() {
+    fn trunk_toml_has_the_same_default_port_and_cargo_profile() {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
+
         assert!(text.contains(&format!("\nport = {DEFAULT_PORT}\n")), "{text}");
         assert!(text.contains(&format!("\ncargo_profile = \"{DEFAULT_PROFILE}\"\n")), "{text}");
     }
@@ -180,13 +198,17 @@ mod tests {
     /// Trunk names no package, so every default member of the workspace has a say in the features
     /// of the page's libraries.
     #[test]
-    fn trunk_compiles_the_same_libraries() {
+    fn trunk_compiles_the_apps_libraries_with_the_same_features() {
         let toolbox = Toolbox::without_tools(&crate::repository().unwrap());
-        let tree = |packages: &[&str]| {
-            let page = ["--features=page", "--edges=no-dev", "--target", WASM_TARGET];
-            toolbox.dependency_tree(page.iter().chain(packages)).unwrap()
+        let dependencies = |packages: &[&str]| {
+            let app_flags = ["--features=page", "--edges=no-dev", "--target", WASM_TARGET];
+            toolbox.dependency_tree(app_flags.iter().chain(packages)).unwrap()
         };
-        let (ours, trunks) = (tree(&["--package=kvorum"]), tree(&[]));
-        assert_eq!(ours.difference(&trunks).collect::<Vec<_>>(), [""; 0]);
+
+        let with_xtask = dependencies(&["--package=kvorum"]);
+        let with_trunk = dependencies(&[]);
+
+        let mismatched: Vec<_> = with_xtask.difference(&with_trunk).collect();
+        assert!(mismatched.is_empty(), "Trunk compiles these differently: {mismatched:#?}");
     }
 }

@@ -55,11 +55,14 @@ mod tests {
     fn an_old_copy_is_replaced_unless_it_cannot_be_removed() {
         let root = tempfile::tempdir().unwrap();
         let (binary, folder) = (root.path().join("dev-hub"), root.path().join("running"));
+
+        // Rebuilding the binary doesn't affect the copy.
         fs::write(&binary, "old").unwrap();
         let first = create(&binary, &folder).unwrap();
         fs::write(&binary, "new").unwrap();
         assert_eq!(fs::read_to_string(&first).unwrap(), "old");
 
+        // The next copy replaces it.
         assert_eq!(create(&binary, &folder).unwrap(), first);
         assert_eq!(fs::read_to_string(&first).unwrap(), "new");
 

@@ -115,30 +115,35 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn the_port_is_the_one_that_trunk_takes() {
-        let port =
-            |words: &[&str]| port(&words.iter().map(ToString::to_string).collect::<Vec<_>>());
-        assert_eq!(port(&["--open"]).unwrap(), DEFAULT_PORT);
-        assert_eq!(port(&["--open", "--port", "9000"]).unwrap(), 9000);
-        assert_eq!(port(&["--port=9001"]).unwrap(), 9001);
-        assert!(port(&["-p", "many"]).is_err());
+    fn split_arguments(line: &str) -> Vec<String> {
+        line.split(' ').map(String::from).collect()
     }
 
     #[test]
-    fn an_address_is_found_however_it_is_written() {
+    fn the_port_is_read_from_trunks_arguments() {
+        assert_eq!(port(&split_arguments("--open")).unwrap(), DEFAULT_PORT);
+        assert_eq!(port(&split_arguments("--open --port 9000")).unwrap(), 9000);
+        assert_eq!(port(&split_arguments("--port=9001")).unwrap(), 9001);
+        assert!(port(&split_arguments("-p many")).is_err());
+    }
+
+    #[test]
+    fn every_spelling_of_the_address_option_is_recognized() {
         for option in ["--address ::1", "--address=::1", "-a ::1", "-a::1", "-a=::1"] {
-            let line = format!("--release {option} --all-features");
-            let arguments: Vec<_> = line.split(' ').map(String::from).collect();
+            let arguments = split_arguments(&format!("--release {option} --all-features"));
+
             assert_eq!(addresses(&arguments).unwrap(), [std::net::Ipv6Addr::LOCALHOST], "{option}");
         }
     }
 
     #[test]
-    fn trunk_knows_the_port_of_the_hub() {
+    fn every_proxy_in_trunk_toml_points_to_the_backends_port() {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
-        for line in text.lines().filter(|line| line.starts_with("backend")) {
-            assert!(line.contains(&format!("://127.0.0.1:{BACKEND_PORT}/")), "{line}");
+        let proxies: Vec<_> = text.lines().filter(|line| line.starts_with("backend")).collect();
+
+        assert!(!proxies.is_empty());
+        for proxy in proxies {
+            assert!(proxy.contains(&format!("://127.0.0.1:{BACKEND_PORT}/")), "{proxy}");
         }
     }
 
@@ -151,8 +156,7 @@ mod tests {
             ("--cargo-profile=serve", false),
             ("--dist web", false),
         ] {
-            let arguments: Vec<_> = line.split(' ').map(String::from).collect();
-            assert_eq!(needs_release_flags(&arguments), expected, "{line}");
+            assert_eq!(needs_release_flags(&split_arguments(line)), expected, "{line}");
         }
     }
 }

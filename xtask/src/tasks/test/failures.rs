@@ -97,8 +97,8 @@ pub(super) fn diagnostics(output: &[String]) -> Vec<String> {
 mod tests {
     use super::*;
 
-    /// Each failure in one line.
-    fn failures(output: &str) -> Vec<String> {
+    /// Parses test output, and formats each failure as `test: first line | second line`.
+    fn parse_failures(output: &str) -> Vec<String> {
         let output: Vec<_> = output.lines().map(str::to_owned).collect();
         let in_one_line = |Failure { test, message }| {
             let lines: Vec<_> = message.iter().map(|line| line.trim()).collect();
@@ -107,7 +107,7 @@ mod tests {
         parse(&output).into_iter().map(in_one_line).collect()
     }
 
-    const NATIVE: &str = "     Running unittests src/lib.rs (target/debug/deps/a-01)
+    const TWO_NATIVE_FAILURES: &str = "     Running unittests src/lib.rs (target/debug/deps/a-01)
 test a::b ... ok
 test a::c ... FAILED
 test a::d - should panic ... FAILED
@@ -136,16 +136,16 @@ error: test failed, to rerun pass `--lib`
 ";
 
     #[test]
-    fn a_native_test_has_its_message_without_the_stack() {
+    fn a_native_failure_keeps_its_message_but_not_its_backtrace() {
         let expected = [
             "a::c: thread 'a::c' (7) panicked at src/lib.rs:3:5: | no leader | seed 7",
             "a::d: note: test did not panic as expected",
         ];
-        assert_eq!(failures(NATIVE), expected);
+        assert_eq!(parse_failures(TWO_NATIVE_FAILURES), expected);
     }
 
     #[test]
-    fn a_test_in_a_browser_has_its_message_without_the_stack() {
+    fn a_browser_failure_keeps_its_message_but_not_its_stack_trace() {
         let output = "test a::b ... FAIL
 
 failures:
@@ -160,17 +160,19 @@ failures:
         Error
             at http://127.0.0.1:4000/wasm-bindgen-test:1:2
 ";
-        assert_eq!(failures(output), ["a::b: panicked at src/a.rs:40:5: | no leader"]);
+
+        assert_eq!(parse_failures(output), ["a::b: panicked at src/a.rs:40:5: | no leader"]);
     }
 
     #[test]
-    fn a_crash_is_reported_beside_the_failures_of_other_programs() {
+    fn a_crash_is_reported_after_the_failures_of_an_earlier_test_binary() {
         let crash = "     Running main.rs (b-02)
 test e ... ok
 thread 'f' has overflowed its stack
 error: test failed, to rerun pass `--test b`
 ";
+
         let expected = ["main.rs (b-02) exited unexpectedly: thread 'f' has overflowed its stack"];
-        assert_eq!(failures(&format!("{NATIVE}{crash}"))[2..], expected);
+        assert_eq!(parse_failures(&format!("{TWO_NATIVE_FAILURES}{crash}"))[2..], expected);
     }
 }

@@ -132,10 +132,12 @@ fn tests_in_an_untested_target_or_an_undeclared_file_are_reported() {
         fs::create_dir_all(file.parent().unwrap()).unwrap();
         fs::write(file, text).unwrap();
     }
+
     let target = |kind: &str, file: &str, test: bool| {
         let file = root.join(file);
         json!({ "kind": [kind], "name": "sample", "test": test, "src_path": file.to_str() })
     };
+    // The library has `test = false`, and no module declares `undeclared.rs`.
     let targets = [target("lib", "src/lib.rs", false), target("test", "tests/main.rs", true)];
     let metadata = json!({ "packages": [{ "name": "sample", "targets": targets }] });
 

@@ -138,21 +138,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_message_keeps_its_beginning_and_its_end() {
+    fn an_excerpt_omits_middle_lines_and_truncates_long_ones() {
+        // There are 99 numbered lines, and then a very long one with multibyte characters.
         let mut message: Vec<_> = (1..100).map(|number| number.to_string()).collect();
         message.push("é".repeat(2_000));
+
         let lines = excerpt(&message);
+
+        // The first 20 and the last 20 remain.
         assert_eq!(lines[19..22], ["    20", "    … lines omitted: 60", "    81"]);
         assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_CHARS))]);
     }
 
     #[cfg(unix)]
     #[test]
-    fn the_report_has_the_complaint_of_a_tool_and_the_file_has_everything() {
+    fn the_report_shows_a_tools_error_and_the_log_file_keeps_all_output() {
         let folder = tempfile::tempdir().unwrap();
         let mut log = StepLog::create(Step::Clippy, folder.path()).unwrap();
         let script = "echo '   Compiling yew'; echo 'error: no such field' >&2; exit 1";
+
         let error = log.run(Command::new("sh").args(["-c", script])).unwrap_err();
+
         assert_eq!(log.failure_report(&error).lines().nth(1), Some("    error: no such field"));
         let file = fs::read_to_string(folder.path().join("clippy.log")).unwrap();
         assert_eq!(file, "   Compiling yew\nerror: no such field\n");

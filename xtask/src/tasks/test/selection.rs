@@ -163,7 +163,8 @@ mod tests {
     use super::*;
     use crate::tasks::test::targets::Kind;
 
-    fn selection(words: &[&str]) -> Result<Selection> {
+    /// Parses the arguments for a workspace with a few sample targets.
+    fn parse(words: &[&str]) -> Result<Selection> {
         let targets = [
             ("library", Some(Step::Playground)),
             ("cli", Some(Step::Commands)),
@@ -180,10 +181,9 @@ mod tests {
         Selection::new(&words.iter().map(ToString::to_string).collect::<Vec<_>>(), &targets)
     }
 
-    /// The steps or targets that the words choose among a few targets, and then the filters in
-    /// quotes.
-    fn chosen(words: &[&str]) -> Result<Vec<String>> {
-        let Selection { steps, filters, .. } = selection(words)?;
+    /// Lists what the arguments select: each `step` or `target in step`, and then each `'filter'`.
+    fn selected(words: &[&str]) -> Result<Vec<String>> {
+        let Selection { steps, filters, .. } = parse(words)?;
         let mut lines = Vec::new();
         for (step, part) in steps {
             match part {
@@ -198,74 +198,121 @@ mod tests {
     }
 
     #[test]
-    fn the_two_sets_have_each_step_once_except_the_slowest() {
-        assert_eq!(chosen(&[]).unwrap(), ["playground", "wasm"]);
-        let both = [chosen(&[]).unwrap(), chosen(&["extended"]).unwrap()].concat();
+    fn no_arguments_select_the_playground_set() {
+        assert_eq!(selected(&[]).unwrap(), ["playground", "wasm"]);
+    }
+
+    #[test]
+    fn every_step_is_in_one_set_except_the_slowest_which_need_thorough() {
         let slowest = ["windows", "wasm-pack", "trunk-release"];
-        let others = Step::all().map(Step::name).filter(|it| !slowest.contains(it));
-        assert_eq!(both, others.collect::<Vec<_>>());
-        assert!(slowest.iter().all(|it| chosen(&["thorough"]).unwrap().contains(&it.to_string())));
-    }
 
-    #[test]
-    fn a_word_chooses_steps_targets_and_tests() {
-        let native = ["playground", "commands", "processes", "labs", "outside"];
-        assert_eq!(chosen(&["fmt"]).unwrap(), ["fmt"]);
-        assert_eq!(chosen(&["trunk"]).unwrap(), ["bundle"]);
-        assert_eq!(chosen(&["clippy", "etcd"]).unwrap(), ["vet", "clippy", "etcd", "etcd-3.5"]);
-        assert_eq!(chosen(&["cli"]).unwrap(), ["cli in commands", "cli in labs"]);
-        assert_eq!(chosen(&["cli", "native"]).unwrap(), native);
-        assert_eq!(
-            chosen(&["partition"]).unwrap(),
-            ["playground", "commands", "labs", "e2e", "'partition'"]
-        );
-        assert_eq!(
-            chosen(&["extended", "partition"]).unwrap(),
-            ["commands", "labs", "e2e", "'partition'"]
-        );
-        assert_eq!(chosen(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
-    }
+        let both_sets = [selected(&[]).unwrap(), selected(&["extended"]).unwrap()].concat();
+        let other_steps = Step::all().map(Step::name).filter(|name| !slowest.contains(name));
+        assert_eq!(both_sets, other_steps.collect::<Vec<_>>());
 
-    #[test]
-    fn thorough_chooses_the_size_and_alone_also_the_steps() {
-        let alone = chosen(&["thorough"]).unwrap();
-        let has = |step: &str| alone.iter().any(|name| name == step);
-        assert!(has("playground") && has("e2e") && has("windows") && !has("fmt"), "{alone:?}");
-        for words in [&["e2e", "looks"][..], &["extended"]] {
-            let thorough = selection(&[words, &["thorough"]].concat()).unwrap();
-            assert!(thorough.is_thorough);
-            assert_eq!(Selection { is_thorough: false, ..thorough }, selection(words).unwrap());
+        let thorough = selected(&["thorough"]).unwrap();
+        for step in slowest {
+            assert!(thorough.iter().any(|name| name == step), "{step} isn't in {thorough:?}");
         }
     }
 
     #[test]
-    fn a_mistyped_step_is_no_filter() {
+    fn a_step_is_selected_by_its_name_or_its_groups_name() {
+        assert_eq!(selected(&["fmt"]).unwrap(), ["fmt"]);
+        assert_eq!(selected(&["trunk"]).unwrap(), ["bundle"]);
+        assert_eq!(selected(&["clippy", "etcd"]).unwrap(), ["vet", "clippy", "etcd", "etcd-3.5"]);
+    }
+
+    #[test]
+    fn a_target_name_selects_only_that_target_unless_its_whole_step_is_selected() {
+        assert_eq!(selected(&["cli"]).unwrap(), ["cli in commands", "cli in labs"]);
+
+        let native_steps = ["playground", "commands", "processes", "labs", "outside"];
+        assert_eq!(selected(&["cli", "native"]).unwrap(), native_steps);
+    }
+
+    #[test]
+    fn a_word_that_names_no_step_or_target_filters_tests_by_name() {
+        // By itself, a filter selects every step that has tests.
+        assert_eq!(
+            selected(&["partition"]).unwrap(),
+            ["playground", "commands", "labs", "e2e", "'partition'"]
+        );
+
+        // Otherwise, it applies to the set or the steps that are named.
+        assert_eq!(
+            selected(&["extended", "partition"]).unwrap(),
+            ["commands", "labs", "e2e", "'partition'"]
+        );
+        assert_eq!(selected(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
+    }
+
+    #[test]
+    fn thorough_alone_selects_the_steps_with_sweeps_and_the_slowest_steps() {
+        let steps = selected(&["thorough"]).unwrap();
+
+        let includes = |step: &str| steps.iter().any(|name| name == step);
+        assert!(includes("playground") && includes("e2e") && includes("windows"), "{steps:?}");
+        assert!(!includes("fmt"), "{steps:?}");
+    }
+
+    #[test]
+    fn thorough_with_other_arguments_only_enlarges_the_sweeps() {
+        for words in [&["e2e", "looks"][..], &["extended"]] {
+            let thorough = parse(&[words, &["thorough"]].concat()).unwrap();
+
+            assert!(thorough.is_thorough);
+            assert_eq!(Selection { is_thorough: false, ..thorough }, parse(words).unwrap());
+        }
+    }
+
+    #[test]
+    fn a_misspelled_step_is_rejected_with_a_suggestion() {
         for (typo, name) in
             [("playgruond", "playground"), ("extened", "extended"), ("wsam", "wasm")]
         {
-            let error = chosen(&[typo]).unwrap_err().to_string();
+            let error = selected(&[typo]).unwrap_err().to_string();
+
             assert!(error.contains(&format!("Did you mean `{name}`?")), "{error}");
         }
-        for words in [&["engine"][..], &["set"], &["e2e", "tabs"]] {
-            chosen(words).unwrap();
-        }
     }
 
     #[test]
-    fn a_step_is_skipped_by_its_name() {
-        let mut first = selection(&[]).unwrap();
-        first.skip(&["wasm".to_owned()]).unwrap();
-        assert_eq!(first.steps.keys().collect::<Vec<_>>(), [&Step::Playground]);
-        assert!(first.skip(&["wsam".to_owned()]).is_err());
+    fn a_plausible_filter_is_not_mistaken_for_a_typo() {
+        selected(&["engine"]).expect("it's part of the name `engines`");
+        selected(&["set"]).expect("it's too short to count as a typo of `vet`");
+        selected(&["e2e", "tabs"]).expect("it follows a step, so it isn't a typo of `labs`");
     }
 
     #[test]
-    fn a_word_that_fits_nothing_is_an_error_that_lists_the_steps() {
-        let error = chosen(&["fmt", "no-sense"]).unwrap_err().to_string();
+    fn skipping_a_step_removes_it_from_the_selection() {
+        let mut selection = parse(&[]).unwrap();
+
+        selection.skip(&["wasm".to_owned()]).unwrap();
+
+        assert_eq!(selection.steps.keys().collect::<Vec<_>>(), [&Step::Playground]);
+    }
+
+    #[test]
+    fn skipping_an_unknown_step_is_an_error() {
+        let mut selection = parse(&[]).unwrap();
+
+        assert!(selection.skip(&["wsam".to_owned()]).is_err());
+    }
+
+    #[test]
+    fn a_word_that_cannot_be_a_step_or_a_test_is_an_error_that_lists_the_steps() {
+        // A test's name can't contain a hyphen.
+        let error = selected(&["fmt", "no-sense"]).unwrap_err().to_string();
+
         assert!(error.starts_with("`no-sense` doesn't match any step or test."), "{error}");
         for step in Step::all() {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }
-        assert!(chosen(&["bench"]).is_err());
+    }
+
+    #[test]
+    fn selecting_a_target_that_no_step_runs_is_an_error() {
+        assert!(selected(&["bench"]).is_err());
     }
 }

@@ -65,56 +65,65 @@ mod tests {
     use super::*;
     use crate::tools::Toolbox;
 
-    fn tree(arguments: &[String]) -> BTreeSet<String> {
+    fn includes(tree: &BTreeSet<String>, package: &str) -> bool {
+        tree.iter().any(|line| line.starts_with(&format!("{package} ")))
+    }
+
+    /// Lists the packages that Cargo compiles for these arguments, each with its features.
+    fn dependency_tree(arguments: &[String]) -> BTreeSet<String> {
         Toolbox::without_tools(&crate::repository().unwrap()).dependency_tree(arguments).unwrap()
     }
 
-    fn package(line: &str) -> &str {
+    fn without_features(line: &str) -> &str {
         line.split(" [").next().unwrap()
     }
 
     #[test]
-    fn the_first_set_and_the_hub_of_serve_compile_nothing_heavy() {
-        let hub = ["--package=kvorum-server", "--edges=no-dev"].map(String::from).to_vec();
-        for (arguments, spreadsheets) in
-            [(Set::Playground.package_arguments(), None), (hub, Some("calamine "))]
-        {
-            let lines = tree(&arguments);
-            assert!(lines.iter().any(|line| line.starts_with("kvorum-server ")), "{lines:?}");
-            for heavy in ["boa_engine ", "wasmtime ", "rustls "].into_iter().chain(spreadsheets) {
-                assert!(
-                    !lines.iter().any(|line| line.starts_with(heavy)),
-                    "{heavy}in {arguments:?}"
-                );
+    fn the_playground_set_and_the_backend_compile_no_heavy_libraries() {
+        let playground = dependency_tree(&Set::Playground.package_arguments());
+        let backend = dependency_tree(&split_arguments("--package=kvorum-server --edges=no-dev"));
+
+        for tree in [&playground, &backend] {
+            assert!(includes(tree, "kvorum-server"), "{tree:?}");
+            for heavy in ["boa_engine", "wasmtime", "rustls"] {
+                assert!(!includes(tree, heavy), "{heavy} is in {tree:?}");
             }
         }
+        assert!(!includes(&backend, "calamine"), "the backend doesn't read spreadsheets");
     }
 
-    fn words(line: &str) -> Vec<String> {
+    fn split_arguments(line: &str) -> Vec<String> {
         line.split(' ').map(String::from).collect()
     }
 
     /// The libraries of `user` that two selections of packages compile with different features.
     fn compiled_twice(user: &str, selections: [&[String]; 2]) -> Vec<String> {
-        let used = tree(&words(&format!("--package={user} --edges=no-dev")));
-        let is_used = |line: &&String| used.iter().any(|it| package(it) == package(line));
-        let [one, other] = selections.map(tree);
+        let is_same_package = |a: &str, b: &str| without_features(a) == without_features(b);
+        let used = dependency_tree(&split_arguments(&format!("--package={user} --edges=no-dev")));
+        let is_used = |line: &&String| used.iter().any(|it| is_same_package(it, line));
+
         // The libraries of build scripts may differ without harm, so one equal line of a package is
         // enough.
+        let [one, other] = selections.map(dependency_tree);
         let is_shared =
-            |line: &&String| one.intersection(&other).any(|it| package(it) == package(line));
+            |line: &&String| one.intersection(&other).any(|it| is_same_package(it, line));
+
         one.union(&other).filter(is_used).filter(|it| !is_shared(it)).cloned().collect()
     }
 
     #[test]
-    fn the_hub_and_both_sets_share_one_build_of_the_core() {
-        let for_serve = |name| words(&format!("-p={name} -p=workspace-hack --edges=no-dev"));
-        for (user, other) in [
+    fn serve_and_the_extended_set_reuse_the_libraries_of_the_playground_set() {
+        let playground = Set::Playground.package_arguments();
+        let serve_arguments =
+            |name| split_arguments(&format!("-p={name} -p=workspace-hack --edges=no-dev"));
+
+        for (package, other_build) in [
             ("kvorum-render", Set::Extended.package_arguments()),
-            ("kvorum-server", for_serve("kvorum-server")),
-            ("kvorum-program", for_serve("kvorum-js")),
+            ("kvorum-server", serve_arguments("kvorum-server")),
+            ("kvorum-program", serve_arguments("kvorum-js")),
         ] {
-            let twice = compiled_twice(user, [&Set::Playground.package_arguments(), &other]);
+            let twice = compiled_twice(package, [&playground, &other_build]);
+
             assert!(
                 twice.is_empty(),
                 "add the features to tests/support/features/Cargo.toml: {twice:#?}"
@@ -125,22 +134,28 @@ mod tests {
     #[test]
     fn xtask_and_its_tools_share_their_libraries() {
         let all = workspace_tools::PACKAGES.map(|name| format!("--package={name}"));
-        let twice = compiled_twice("xtask", [&words("--package=xtask"), &all]);
+
+        let twice = compiled_twice("xtask", [&split_arguments("--package=xtask"), &all]);
+
         assert!(twice.is_empty(), "add the features to xtask/Cargo.toml: {twice:#?}");
     }
 
     #[test]
-    fn a_newcomer_compiles_nothing_that_only_a_benchmark_or_a_release_uses() {
-        let tools = words("-p=xtask -p=xtask-wasm -p=bindgen-tools");
-        for line in tree(&tools).union(&tree(&Set::Playground.package_arguments())) {
-            let unwanted = ["brotli ", "protobuf ", "raft ", "spdx ", "tar "];
-            assert!(!unwanted.iter().any(|name| line.starts_with(name)), "{line}");
+    fn the_tools_and_the_playground_set_compile_no_benchmark_or_release_libraries() {
+        let tools = dependency_tree(&split_arguments("-p=xtask -p=xtask-wasm -p=bindgen-tools"));
+        let playground = dependency_tree(&Set::Playground.package_arguments());
+
+        for library in ["brotli", "protobuf", "raft", "spdx", "tar"] {
+            assert!(!includes(&tools, library), "the tools compile {library}");
+            assert!(!includes(&playground, library), "the playground set compiles {library}");
         }
     }
 
     #[test]
     fn the_engines_compile_without_the_simulator() {
-        let lines = tree(&words("-p=kvorum-js-wasm -p=kvorum-go-wasm --edges=no-dev"));
-        assert!(!lines.iter().any(|line| line.starts_with("kvorum-sim ")), "{lines:?}");
+        let engines =
+            dependency_tree(&split_arguments("-p=kvorum-js-wasm -p=kvorum-go-wasm --edges=no-dev"));
+
+        assert!(!includes(&engines, "kvorum-sim"), "{engines:?}");
     }
 }

@@ -266,7 +266,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_has_the_order_of_the_variants() {
-        assert!(Step::all().enumerate().all(|(index, step)| step as usize == index));
+    fn the_step_table_is_in_the_same_order_as_the_enum() {
+        for (index, step) in Step::all().enumerate() {
+            assert_eq!(step as usize, index, "{} is out of place", step.name());
+        }
     }
 }

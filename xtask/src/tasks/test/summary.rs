@@ -121,46 +121,85 @@ impl fmt::Display for Summary {
 mod tests {
     use super::*;
 
-    #[test]
-    fn ci_passes_without_the_file_of_another_project_but_not_if_its_test_fails() {
-        let mut summary = Summary::default();
-        summary.outcomes.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
-        summary.outcomes.insert(Step::Outside, Outcome::NotRun("No file.".to_owned()));
-        summary.ensure_success(true, "test").unwrap();
-        assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
-        summary.outcomes.insert(Step::Outside, Outcome::Failed("a::b".to_owned()));
-        assert!(summary.ensure_success(true, "test").is_err());
+    const IN_CI: bool = true;
+    const LOCALLY: bool = false;
+
+    fn summary_of<const N: usize>(outcomes: [(Step, Outcome); N]) -> Summary {
+        Summary { outcomes: outcomes.into() }
+    }
+
+    fn passed() -> Outcome {
+        Outcome::Passed { tests: 7, seconds: 1.2 }
+    }
+
+    fn not_run(reason: &str) -> Outcome {
+        Outcome::NotRun(reason.to_owned())
+    }
+
+    fn failed(report: &str) -> Outcome {
+        Outcome::Failed(report.to_owned())
     }
 
     #[test]
-    fn failures_are_listed_last_and_a_step_that_did_not_run_fails_only_in_ci_or_alone() {
-        let mut summary = Summary::default();
-        summary.outcomes.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
-        assert!(summary.ensure_success(false, "test").is_err());
-        summary.outcomes.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
-        summary.ensure_success(false, "test").unwrap();
-        assert!(
-            summary
-                .ensure_success(true, "test")
-                .unwrap_err()
-                .to_string()
-                .ends_with("didn't run: wasm.")
-        );
-        summary.outcomes.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
-        assert!(
-            summary
-                .ensure_success(false, "test")
-                .unwrap_err()
-                .to_string()
-                .ends_with("cargo xtask test fmt")
-        );
-        let lines = [
+    fn ci_passes_if_an_optional_step_did_not_run() {
+        let summary = summary_of([(Step::Labs, passed()), (Step::Outside, not_run("No file."))]);
+
+        summary.ensure_success(IN_CI, "test").unwrap();
+        assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
+    }
+
+    #[test]
+    fn ci_fails_if_an_optional_step_failed() {
+        let summary = summary_of([(Step::Labs, passed()), (Step::Outside, failed("a::b"))]);
+
+        assert!(summary.ensure_success(IN_CI, "test").is_err());
+    }
+
+    #[test]
+    fn a_run_fails_if_no_step_could_run() {
+        let summary = summary_of([(Step::Wasm, not_run("No Chrome."))]);
+
+        assert!(summary.ensure_success(LOCALLY, "test").is_err());
+    }
+
+    #[test]
+    fn a_required_step_that_did_not_run_is_an_error_only_in_ci() {
+        let summary = summary_of([(Step::Wasm, not_run("No Chrome.")), (Step::Labs, passed())]);
+
+        summary.ensure_success(LOCALLY, "test").unwrap();
+
+        let error = summary.ensure_success(IN_CI, "test").unwrap_err().to_string();
+        assert!(error.ends_with("didn't run: wasm."), "{error}");
+    }
+
+    #[test]
+    fn the_error_suggests_a_command_that_reruns_only_the_failed_steps() {
+        let summary = summary_of([
+            (Step::Wasm, not_run("No Chrome.")),
+            (Step::Labs, passed()),
+            (Step::Fmt, failed("2 tests were skipped.")),
+        ]);
+
+        let error = summary.ensure_success(LOCALLY, "test").unwrap_err().to_string();
+
+        assert!(error.ends_with("cargo xtask test fmt"), "{error}");
+    }
+
+    #[test]
+    fn the_summary_lists_passed_steps_first_and_failures_last() {
+        let summary = summary_of([
+            (Step::Wasm, not_run("No Chrome.\nNo target.")),
+            (Step::Labs, passed()),
+            (Step::Fmt, failed("2 tests were skipped.")),
+        ]);
+
+        let expected = [
             "passed   labs        1 s, tests: 7",
             "not run  wasm        No Chrome.",
             "                     No target.",
             "FAILED   fmt",
             "  2 tests were skipped.",
         ];
-        assert_eq!(summary.to_string().lines().collect::<Vec<_>>(), lines);
+        assert_eq!(summary.to_string().lines().collect::<Vec<_>>(), expected);
     }
 }

@@ -155,13 +155,19 @@ fn parse_running_target(line: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn check_output(text: &str, expected: &[&str]) -> Result<()> {
+    fn tally_of(output: &str) -> Tally {
         let mut tally = Tally::default();
-        text.lines().for_each(|line| tally.read_line(line));
-        tally.ensure_all_ran(expected)
+        output.lines().for_each(|line| tally.read_line(line));
+        tally
     }
 
-    const SCRIPTS: &str = "     Running tests/scripts.rs (target/debug/deps/scripts-3b0c)
+    #[track_caller]
+    fn error_for(output: &str, expected_targets: &[&str]) -> String {
+        tally_of(output).ensure_all_ran(expected_targets).unwrap_err().to_string()
+    }
+
+    /// Cargo's output when two tests pass in `scripts` and one passes in `e2e`.
+    const PASSING_RUN: &str = "     Running tests/scripts.rs (target/debug/deps/scripts-3b0c)
 running 2 tests
 ..
 test result: ok. 2 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.10s
@@ -172,45 +178,55 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
 ";
 
     #[test]
-    fn tests_that_ran_are_counted() {
-        check_output(SCRIPTS, &["scripts", "e2e"]).unwrap();
+    fn a_run_passes_if_every_expected_target_ran_tests() {
+        tally_of(PASSING_RUN).ensure_all_ran(&["scripts", "e2e"]).unwrap();
     }
 
     #[test]
-    fn tests_that_did_not_run_are_reported() {
-        let of =
-            |text: &str, expected: &[&str]| check_output(text, expected).unwrap_err().to_string();
-        assert_eq!(of(SCRIPTS, &["scripts", "swarm"]), "No tests ran in: swarm.");
-        assert_eq!(of("", &["e2e"]), "No tests ran in: e2e.");
-        assert_eq!(of("", &[]), "There are no tests to run.");
-        let none = SCRIPTS.replace("2 passed", "0 passed");
-        assert_eq!(of(&none, &["scripts"]), "No tests ran in: scripts.");
-        for left_out in [("0 ignored", "1 ignored"), ("0 filtered out", "1 filtered out")] {
-            let text = SCRIPTS.replacen(left_out.0, left_out.1, 1);
-            assert_eq!(of(&text, &["scripts"]), "1 tests were skipped.");
-        }
+    fn an_expected_target_that_ran_no_tests_is_reported() {
+        assert_eq!(error_for(PASSING_RUN, &["scripts", "swarm"]), "No tests ran in: swarm.");
+        assert_eq!(error_for("", &["e2e"]), "No tests ran in: e2e.");
+
+        let empty_target = PASSING_RUN.replace("2 passed", "0 passed");
+        assert_eq!(error_for(&empty_target, &["scripts"]), "No tests ran in: scripts.");
+    }
+
+    #[test]
+    fn a_run_without_any_tests_is_an_error() {
+        assert_eq!(error_for("", &[]), "There are no tests to run.");
+    }
+
+    #[test]
+    fn an_ignored_or_filtered_test_is_reported_as_skipped() {
+        let one_ignored = PASSING_RUN.replacen("0 ignored", "1 ignored", 1);
+        assert_eq!(error_for(&one_ignored, &["scripts"]), "1 tests were skipped.");
+
+        let one_filtered = PASSING_RUN.replacen("0 filtered out", "1 filtered out", 1);
+        assert_eq!(error_for(&one_filtered, &["scripts"]), "1 tests were skipped.");
     }
 
     #[test]
     fn a_test_may_be_ignored_only_if_another_step_runs_it() {
-        let with = |target: &str, reason: &str| {
+        let check_ignored = |target: &str, reason: &str| {
             let text = format!(
                 "Running tests/main.rs (target/debug/build/kvorum/a1/out/{target})\n\
                  test a::b ... ignored, {reason}\ntest result: ok. 1 passed; 0 failed; 1 ignored; \
                  0 filtered out; finished in 0.10s"
             );
-            check_output(&text, &[target])
+            tally_of(&text).ensure_all_ran(&[target])
         };
-        with("cli", "needs Go").unwrap();
-        assert!(with("cli", "is flaky").is_err());
-        assert!(with("world", "needs Go").is_err());
+
+        // A step runs the `cli` tests that need Go, but none covers the other two cases.
+        check_ignored("cli", "needs Go").unwrap();
+        assert!(check_ignored("cli", "is flaky").is_err());
+        assert!(check_ignored("world", "needs Go").is_err());
     }
 
     #[test]
-    fn filtered_tests_are_not_counted() {
-        let mut tally = Tally::default();
-        let text = SCRIPTS.replace("0 filtered out", "5 filtered out");
-        text.lines().for_each(|line| tally.read_line(line));
-        assert_eq!(tally.total_passed(), 3);
+    fn filtered_tests_do_not_count_as_passed() {
+        let output = PASSING_RUN.replace("0 filtered out", "5 filtered out");
+
+        // Two tests passed in `scripts`, and one in `e2e`.
+        assert_eq!(tally_of(&output).total_passed(), 3);
     }
 }

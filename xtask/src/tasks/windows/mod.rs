@@ -271,11 +271,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn outputs_must_be_equal_and_contain_the_expected_text() {
-        assert!(compare("run", &["ok"], "a\nok", "a\nok").is_ok());
+    fn equal_outputs_with_the_expected_text_pass() {
+        compare("run", &["ok"], "a\nok", "a\nok").unwrap();
+    }
+
+    #[test]
+    fn different_outputs_are_reported_from_the_first_line_that_differs() {
         let error = compare("run", &["ok"], "ok\ndigest 1", "ok\ndigest 2").unwrap_err();
+
         assert!(error.to_string().contains("line 2.\nLinux:\ndigest 1\nWine:\ndigest 2"));
+    }
+
+    #[test]
+    fn equal_outputs_without_the_expected_text_fail() {
         let error = compare("run", &["ok"], "no such file", "no such file").unwrap_err();
+
         assert!(error.to_string().contains("doesn't contain `ok`"));
     }
 }

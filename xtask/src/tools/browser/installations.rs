@@ -115,10 +115,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn on_windows_the_version_is_that_of_the_older_folder() {
+    fn on_windows_the_version_comes_from_the_lowest_version_folder() {
         let folder = tempfile::tempdir().unwrap();
         let executable = folder.path().join("chrome.exe");
         assert_eq!(major_version_from_folders(&executable), None);
+
+        // Version 142 is a pending update, so 141 is still in use.
         for name in ["142.0.7444.59", "141.0.7390.54", "SetupMetrics", "chrome.exe"] {
             fs::create_dir(folder.path().join(name)).unwrap();
         }

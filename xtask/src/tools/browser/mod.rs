@@ -270,7 +270,7 @@ mod tests {
 
     /// Writes a program that prints a version. No real driver has so low a one, so the PATH has no
     /// effect.
-    fn program(file: PathBuf, version: &str) -> PathBuf {
+    fn fake_program(file: PathBuf, version: &str) -> PathBuf {
         fs::create_dir_all(file.parent().unwrap()).unwrap();
         write_script(&file, &format!("echo '{version}'")).unwrap();
         // A thread that forks meanwhile holds the file open for a moment, and until then it can't
@@ -279,58 +279,81 @@ mod tests {
         file
     }
 
-    /// Like Ubuntu's scripts in `/usr/bin`, it names the snap's program.
-    fn script_of_snap(file: PathBuf, version: &str) -> PathBuf {
-        program(file, &format!("{version} from /snap/bin/chromium"))
+    /// Writes a fake program that mentions the snap's path, as Ubuntu's scripts in `/usr/bin` do.
+    fn fake_snap_wrapper(file: PathBuf, version: &str) -> PathBuf {
+        fake_program(file, &format!("{version} from /snap/bin/chromium"))
+    }
+
+    /// Installs two fake browsers in `folder`. Chrome comes first, so it's the preferred one.
+    fn chrome_31_and_edge_32(folder: &Path) -> Vec<Installation> {
+        let chrome = fake_program(folder.join("chrome"), "Google Chrome 31.0.1650.57");
+        let edge = fake_program(folder.join("edge"), "Microsoft Edge 32.0.7.1");
+        [&chrome, &edge].map(|file| Installation::at(file).unwrap()).to_vec()
+    }
+
+    #[track_caller]
+    fn expect_ready(lookup: Lookup) -> Browser {
+        let Lookup::Ready(browser) = lookup else { panic!("no browser was paired with a driver") };
+        browser
     }
 
     #[test]
-    fn the_driver_of_a_snap_gets_only_the_snap_and_is_not_given_its_path() {
+    fn a_snap_driver_is_paired_only_with_the_snap_browser() {
         let folder = tempfile::tempdir().unwrap();
         let cache = folder.path();
-        let chrome = program(cache.join("chrome"), "Google Chrome 31.0.1650.57");
-        let snap = script_of_snap(cache.join("chromium-browser"), "Chromium 31.0.1650.57");
-        script_of_snap(cache.join("chromedriver-31/chromedriver"), "ChromeDriver 31.0.1.2");
-        let both = [&chrome, &snap].map(|file| Installation::at(file).unwrap());
+        let chrome = fake_program(cache.join("chrome"), "Google Chrome 31.0.1650.57");
+        let snap = fake_snap_wrapper(cache.join("chromium-browser"), "Chromium 31.0.1650.57");
+        fake_snap_wrapper(cache.join("chromedriver-31/chromedriver"), "ChromeDriver 31.0.1.2");
 
-        assert!(matches!(pair_with_driver(both[..1].to_vec(), None, cache), Lookup::NoDriver(_)));
-        let Lookup::Ready(browser) = pair_with_driver(both.to_vec(), None, cache) else { panic!() };
+        // Chrome has the right version, but it isn't a snap.
+        let only_chrome = vec![Installation::at(&chrome).unwrap()];
+        assert!(matches!(pair_with_driver(only_chrome, None, cache), Lookup::NoDriver(_)));
+
+        let both = [&chrome, &snap].map(|file| Installation::at(file).unwrap()).to_vec();
+        let browser = expect_ready(pair_with_driver(both, None, cache));
         assert_eq!(browser.executable, snap);
+
+        // The driver is left to find the snap's executable by itself.
         let capabilities = browser.capabilities(cache).unwrap();
         assert!(!capabilities["goog:chromeOptions"].as_object().unwrap().contains_key("binary"));
     }
 
     #[test]
-    fn a_browser_gets_only_a_driver_of_its_brand_and_version() {
+    fn the_lookup_reports_when_no_browser_is_installed() {
+        let cache = tempfile::tempdir().unwrap();
+
+        assert!(matches!(pair_with_driver(Vec::new(), None, cache.path()), Lookup::NoBrowser));
+    }
+
+    #[test]
+    fn a_browser_is_paired_only_with_a_driver_of_its_brand_and_version() {
         let folder = tempfile::tempdir().unwrap();
         let cache = folder.path();
-        let chrome = program(cache.join("chrome"), "Google Chrome 31.0.1650.57");
-        let edge = program(cache.join("edge"), "Microsoft Edge 32.0.7.1");
-        let browsers = || [&chrome, &edge].map(|path| Installation::at(path).unwrap()).to_vec();
-        assert!(matches!(pair_with_driver(Vec::new(), None, cache), Lookup::NoBrowser));
-        assert!(matches!(
-            pair_with_driver(browsers(), None, cache),
-            Lookup::NoDriver(browser) if browser.major_version == 31
-        ));
+        let browsers = chrome_31_and_edge_32(cache);
+        let look_up = |chosen_driver| pair_with_driver(browsers.clone(), chosen_driver, cache);
 
-        let other =
-            program(cache.join("chromedriver-32/chromedriver"), "ChromeDriver 32.0.1.2 (ab)");
-        assert!(matches!(pair_with_driver(browsers(), None, cache), Lookup::NoDriver(_)));
-        let Lookup::BadVariable(why) = pair_with_driver(browsers(), Some(other), cache) else {
-            panic!()
+        // Without any drivers, the lookup asks for one for Chrome.
+        assert!(matches!(look_up(None), Lookup::NoDriver(browser) if browser.major_version == 31));
+
+        // This driver has the wrong version for Chrome, and the wrong brand for Edge.
+        let mismatched =
+            fake_program(cache.join("chromedriver-32/chromedriver"), "ChromeDriver 32.0.1.2 (ab)");
+        assert!(matches!(look_up(None), Lookup::NoDriver(_)));
+
+        // Choosing it explicitly is an error.
+        let Lookup::BadVariable(error) = look_up(Some(mismatched)) else {
+            panic!("the mismatched driver wasn't rejected")
         };
-        assert!(why.starts_with("CHROMEDRIVER points to version 32, but "), "{why}");
+        assert!(error.starts_with("CHROMEDRIVER points to version 32, but "), "{error}");
 
-        for (file, brand) in [
-            ("msedgedriver-32/msedgedriver", Brand::Edge),
-            ("chromedriver-31/chromedriver", Brand::Chrome),
-        ] {
-            let major = if brand == Brand::Edge { 32 } else { 31 };
-            let driver = program(cache.join(file), &format!("Driver {major}.0.9.9"));
-            let Lookup::Ready(browser) = pair_with_driver(browsers(), None, cache) else {
-                panic!("{file}")
-            };
-            assert_eq!((browser.brand, browser.driver), (brand, driver));
-        }
+        // Edge is used once it has a driver...
+        let driver = fake_program(cache.join("msedgedriver-32/msedgedriver"), "Driver 32.0.9.9");
+        let browser = expect_ready(look_up(None));
+        assert_eq!((browser.brand, browser.driver), (Brand::Edge, driver));
+
+        // ...until Chrome has one too.
+        let driver = fake_program(cache.join("chromedriver-31/chromedriver"), "Driver 31.0.9.9");
+        let browser = expect_ready(look_up(None));
+        assert_eq!((browser.brand, browser.driver), (Brand::Chrome, driver));
     }
 }

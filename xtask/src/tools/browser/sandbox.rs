@@ -67,22 +67,18 @@ mod tests {
     use crate::tools::capture_output;
 
     #[test]
-    fn the_script_passes_on_all_other_arguments() {
+    fn the_wrapper_script_drops_no_sandbox_and_passes_on_the_other_arguments() {
+        // The browser is really `sh`, under a name that needs quoting.
         let folder = tempfile::tempdir().unwrap();
         let browser = folder.path().join("Ann's Chrome");
         std::os::unix::fs::symlink(which::which("sh").unwrap(), &browser).unwrap();
-        let mut shell = Command::new("sh");
-        shell.args([
-            "-c",
-            &script_that_keeps_sandbox(&browser),
-            "script",
-            "-c",
-            r#"printf '[%s]' "$@""#,
-            "browser",
-        ]);
-        assert_eq!(
-            capture_output(shell.args(["--a=b c", "--no-sandbox", "*"])).unwrap(),
-            "[--a=b c][*]"
-        );
+
+        // Run the wrapper, and have the browser print each remaining argument in brackets.
+        let mut wrapper = Command::new("sh");
+        wrapper.args(["-c", &script_that_keeps_sandbox(&browser), "script"]);
+        wrapper.args(["-c", r#"printf '[%s]' "$@""#, "browser"]);
+        let output = capture_output(wrapper.args(["--a=b c", "--no-sandbox", "*"])).unwrap();
+
+        assert_eq!(output, "[--a=b c][*]");
     }
 }
