@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn each_render_updates_a_few_cards_and_none_lags_far_behind() {
-        // A render updates an eighth of the cards, but at least two.
+        // A render updates an eighth of the cards, rounded up, but at least two.
         for (count, updated_cards, max_lag) in [(1, 1, 0), (2, 2, 0), (5, 2, 2), (17, 3, 5), (51, 7, 7)] {
             let mut turns = Turns::default();
             assert!(!turns.advance(cards(count, 0)), "the first render shows all");

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use expect_test::expect;
 use kvorum_course::{CommonQuestion, Entry, Lesson};
 
 use crate::app::commands::list::{Command, CommandAction};
@@ -129,9 +130,13 @@ fn completions_of_a_partial_console_line_rank_above_answers() {
 
 #[test]
 fn a_misspelled_console_line_gets_a_suggestion() {
-    for line in ["kil n2 n3", "netwrk latency 5ms"] {
-        assert!(search_palette(line).unwrap_err().contains("did you mean"), "{line}");
-    }
+    expect![""].assert_eq(&search_palette("kil n2 n3").unwrap_err());
+    expect![""].assert_eq(&search_palette("netwrk latency 5ms").unwrap_err());
+}
+
+fn assert_finds_nothing(query: &str) {
+    let message = search_palette(query).expect_err(query);
+    expect!["No results found. Try a question about Raft, such as “Why does Raft need a majority?”, or a command such as `set city Rome`."].assert_eq(&message);
 }
 
 #[test]
@@ -142,7 +147,7 @@ fn a_question_unrelated_to_raft_gets_no_results() {
         "best way to split logs for a fire",
         "why is the sky blue",
     ] {
-        assert!(search_palette(query).unwrap_err().starts_with("No results found."), "{query}");
+        assert_finds_nothing(query);
     }
 }
 
@@ -157,6 +162,6 @@ fn blank_or_noisy_queries_still_get_results() {
 fn unusual_queries_without_a_known_word_get_no_results() {
     for query in ["<img>", "кто лидер", "领导者\u{3000}选举", "🦀", &"x".repeat(10_000)]
     {
-        assert!(search_palette(query).unwrap_err().starts_with("No results found."), "{query}");
+        assert_finds_nothing(query);
     }
 }

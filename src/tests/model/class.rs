@@ -1,5 +1,6 @@
 //! An app that follows another one, either as a second window or as a participant in a class.
 
+use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{Extent, FromParticipant, ToParticipant, UpdateTracker};
 use kvorum_playground::{Input, Playground};
@@ -100,15 +101,21 @@ fn a_request_is_rejected_while_the_participant_is_disconnected() {
     let effects = state.update(write());
 
     assert!(!effects.iter().any(is_sent));
-    let is_rejection =
-        |effect: &Effect| matches!(effect, Effect::Refused(why) if why.contains("wasn't sent"));
-    assert!(effects.iter().any(is_rejection));
+    let reason = effects.iter().find_map(|effect| match effect {
+        Effect::Refused(reason) => Some(reason),
+        _ => None,
+    });
+    expect![""].assert_eq(reason.expect("a rejection"));
 }
 
 #[test]
 fn a_disconnected_participant_waits_between_attempts_to_reconnect() {
+    // Requests before and after the disconnection must not affect the attempts.
     let mut state = participant();
+    let write = || Event::Try(Input::Act(action("set city Oslo")));
+    state.update(write());
     state.update(ParticipantEvent::Closed(None).into());
+    state.update(write());
 
     let attempts = [2_000.0, 2_100.0, 4_000.0].map(|now_ms| {
         let effects = state.update(Event::Upkeep(now_ms));

@@ -1,5 +1,6 @@
 //! The run that the app shares with its server.
 
+use expect_test::expect;
 use kvorum_playground::{Archive, Input, Playground, Speed};
 
 use super::hub::Hub;
@@ -70,8 +71,15 @@ fn after_reconnecting_the_app_shows_the_servers_writes_and_saves_its_offline_act
         world.settle();
 
         assert_eq!(*world.state.playground.recording(), server_run.branches[0].recording);
-        let has_notice = world.state.notice().is_some_and(|it| it.text.contains("under “Saved runs”"));
-        assert_eq!((is_saved(&world, "kill n1"), has_notice), (acts_meanwhile, acts_meanwhile));
+        assert_eq!(is_saved(&world, "kill n1"), acts_meanwhile);
+
+        // A notice points to the saved run only if there was something to save.
+        let notice = world.state.notice().map(|notice| notice.text).unwrap_or_default();
+        if acts_meanwhile {
+            expect![""].assert_eq(&notice);
+        } else {
+            assert!(!notice.contains("under “Saved runs”"), "{notice}");
+        }
     }
 }
 
@@ -83,7 +91,7 @@ fn opening_a_lesson_saves_the_servers_run_if_it_has_client_writes() {
     world.settle();
 
     assert!(world.state.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
-    assert!(world.state.notice().is_some_and(|it| it.text.contains("under “Saved runs”")));
+    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Chain, Input, Playground, ServedStore, Speed};
@@ -193,12 +194,13 @@ fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
     let in_past = vec![Input::Seek(Time::from_micros(1)).into(), Shortcut::AddNode.into()];
     let clicked = [in_past, vec![Shortcut::Undo.into()], vec![Shortcut::ByHand.into()]];
 
+    let mut notices = Vec::new();
     for (case, events) in typed.into_iter().chain(clicked).enumerate() {
         let mut world = open_shop();
 
         events.into_iter().for_each(|event| world.send(event));
-        let notice = world.state.notice();
-        assert!(notice.as_ref().is_some_and(|it| it.text.contains("copy")), "{case}: {notice:?}");
+        let notice = world.state.notice().unwrap_or_else(|| panic!("no notice in case {case}"));
+        notices.push(notice.text);
 
         // Later actions go to the copy too, so the store has only its original write.
         world.send(Input::Act(action("set order lost")));
@@ -210,6 +212,8 @@ fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
         catch_up(&mut world);
         assert_same_cluster(&mut world);
     }
+
+    expect![""].assert_eq(&notices.join("\n"));
 }
 
 #[test]
@@ -282,7 +286,7 @@ fn a_disconnected_app_rejects_a_write_and_catches_up_after_reconnecting() {
     world.toggle_hub();
 
     world.send(Input::Act(action("set order lost")));
-    assert!(world.state.notice().is_some_and(|it| it.text.contains("didn't respond")));
+    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
     assert_eq!(status(&world), StoreStatus::Disconnected);
 
     world.hub = hub;
@@ -323,7 +327,7 @@ fn the_app_reloads_the_run_if_an_action_is_never_acknowledged() {
 
     // Wait until the request times out.
     world.upkeep(31_000.0);
-    assert!(world.state.notice().is_some_and(|it| it.text.contains("may or may not")));
+    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
 
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
@@ -349,9 +353,8 @@ fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
 
 #[test]
 fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
-    for (fault, repair) in
-        [("kill n2", "restart n2"), ("pause n2", "resume n2"), ("partition n2", "heal the network")]
-    {
+    let mut notices = Vec::new();
+    for fault in ["kill n2", "pause n2", "partition n2"] {
         let mut world = open_shop();
         assert!(!world.state.offers_demonstrations());
 
@@ -365,7 +368,7 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
         world.send(Shortcut::Undo);
         run_frames(&mut world, 5);
         let notice = world.state.notice().expect("a notice about the copy");
-        assert!(notice.text.ends_with(&format!("Kvorum can {repair}.")), "{}", notice.text);
+        notices.push(format!("{fault}: {}", notice.text));
         assert_eq!(notice.offers, [Offer::RepairStore, Offer::ReturnToStore]);
         assert!(server(&mut world).playground.check_health().is_err());
 
@@ -374,6 +377,8 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
         assert!(server(&mut world).playground.check_health().is_ok(), "{fault}");
         assert!(world.state.server.shows_store());
     }
+
+    expect![""].assert_eq(&notices.join("\n"));
 }
 
 /// Performs the event numbered `choice`, which may switch to a copy or another run.
