@@ -1,11 +1,8 @@
 //! Tests how the server hands its cluster to a tab after a reload, and from one tab to another.
 
-use std::time::Duration;
-
 use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE};
 use driver::{Outcome, Page, Window, stories};
 use thirtyfour::error::WebDriverResult;
-use tokio::time::sleep;
 
 use super::servers::{curl_at, start_server};
 
@@ -34,11 +31,10 @@ async fn a_paused_cluster_is_unchanged_after_leaving_the_page_and_reloading() ->
         page.click_node_button(2, "Kill").await?;
         page.click("button", "Undo").await?;
 
-        // While the tab is away, the server has the cluster and must keep it paused. The sleep
-        // gives it time to advance the cluster by mistake.
+        // While the tab is away, the server has the cluster and must keep it paused. The
+        // server's own tests check that it stays that way while time passes.
         page.open_blank_page().await?;
         wait_until_server_runs_cluster(page, &address).await?;
-        sleep(Duration::from_millis(300)).await;
 
         page.go_back().await?;
         page.reload().await?;
