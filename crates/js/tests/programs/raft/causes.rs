@@ -176,7 +176,8 @@ fn a_constant_if_condition_is_blamed_but_while_true_is_not() {
     let (_, why) =
         search_and_explain(&edited(raft_named("ticking-class"), &[(rule, "true"), endless]));
 
-    assert!(why.causes[0].line == 211 && !cause_lines(&why).contains(&207), "{why:?}");
+    assert_eq!(why.causes[0].line, 211, "the line of `if (true)`: {why:?}");
+    assert!(!cause_lines(&why).contains(&207), "the line of `while (true)`: {why:?}");
 }
 
 #[test]

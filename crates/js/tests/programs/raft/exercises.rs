@@ -204,6 +204,7 @@ fn shrinking_keeps_a_trial_that_the_solution_passes() {
 
 #[test]
 fn a_forbidden_step_is_shown_although_no_property_has_broken() {
+    // The edit lets a node vote for a candidate from an earlier term.
     let stage = &EXERCISES[3];
     let program = stage.solution().replace("= msg.term === this.currentTerm", "= !this.votedFor");
     let playground = open_in_playground(&grade(stage, &program, FEW_TRIALS).failed.unwrap());

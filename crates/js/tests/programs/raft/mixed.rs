@@ -20,8 +20,10 @@ fn programs_and_built_in_nodes_elect_and_replicate_to_each_other() {
     run_script(&format!("cluster 3 seed 1\nprogram n1 n3 {}\n{script}", Word(RAFT))).unwrap();
 }
 
+/// A program can't receive the built-in Raft's snapshots, so a mixed cluster ignores
+/// `snapshot every 3` and takes none.
 #[test]
-fn a_lagging_program_catches_up_with_a_leader_that_takes_snapshots() {
+fn a_lagging_program_catches_up_without_a_snapshot() {
     let script = "snapshot every 3\nkill n3\nrepeat 12 { set color blue }\nrestart n3
         wait commit 13 on all for at most 2s\nexpect holds";
     run_script(&format!("cluster 3 seed 1\nprogram n3 {}\n{script}", Word(RAFT))).unwrap();

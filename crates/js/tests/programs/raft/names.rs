@@ -195,8 +195,10 @@ fn a_mistake_in_a_class_gets_its_line() {
 fn a_constant_in_a_message_is_not_taken_for_its_term() {
     let script = "wait leader\nset a 1\nkill n2\nset a 2\nrestart n2\nwait 200ms\nexpect holds";
 
+    // One of this program's message types is a number that equals a term.
     assert_eq!(run_program(TICKS_AND_NUMBERS, script).unwrap().wrong_step(), None);
 
+    // A real bug in it, a missing save, is still found.
     let unsaved = edited(TICKS_AND_NUMBERS, &[("if (dirty) this.sync(n);", "")]);
     let step = run_program(&unsaved, "wait leader\nset a 1").unwrap().wrong_step().unwrap();
 
@@ -229,11 +231,9 @@ fn a_numeric_vote_is_detected_next_to_constants_on_disk() {
     let mut reports = Vec::new();
 
     for program in [edited(&from_1, &shift), from_1] {
-        assert!(
-            detected_fields(&program).contains("`vote` as the vote"),
-            "{}",
-            detected_fields(&program)
-        );
+        reports.push(detected_fields(&program));
+
+        // The correct program takes no wrong step, even across restarts.
         let script = "wait leader\nset a 1\nwait 200ms
             kill n1\nkill n2\nkill n3\nrestart n1\nrestart n2\nrestart n3\nwait leader\nset a 2";
         assert_eq!(run_program(&program, script).unwrap().wrong_step(), None);

@@ -84,7 +84,7 @@ fn bugs_that_need_an_even_split_a_cas_or_an_idle_leader_are_found() {
         ("ayes.length * 2 <= peers", "ayes.length * 2 < peers"),
         // The check for a compare-and-swap is inverted.
         ("op.type === \"cas\"", "op.type !== \"cas\""),
-        // The leader's record of a follower's log is off by one.
+        // The leader keeps resending the last entry that a follower has acknowledged.
         ("s.offered, [from]: letter.size", "s.offered, [from]: letter.size - 1"),
     ] {
         assert!(
