@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn with_tls_the_default_scheme_is_https() {
+    fn with_a_ca_certificate_the_default_scheme_is_https() {
         let urls = parse_endpoints(&["a,http://b:1".to_string()], true).unwrap();
 
         assert_eq!(urls.join(" "), "https://a:2379 http://b:1");
@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn invalid_endpoints_are_rejected() {
-        // The HTTPS endpoint is invalid because TLS is off.
+        // The HTTPS endpoint is invalid because there's no CA certificate.
         for text in ["", "https://a:1", "unix://a:1", "a:x", "a:99999", "a:1/v3", "me:word@a:1"] {
             assert!(parse_endpoints(&[text.to_string()], false).is_err(), "{text}");
         }

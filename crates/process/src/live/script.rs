@@ -368,7 +368,7 @@ mod tests {
     async fn a_background_action_that_is_rejected_later_is_printed_and_fails_the_script() {
         let result = run_with_violations(&[], "remove n2 &\nwait 200ms").await;
 
-        assert_eq!(result.printed, ["`remove n2 &` was rejected: not today"]);
+        expect![""].assert_eq(&result.printed.join("\n"));
         assert_eq!(result.error, Some(format!("line 2: {}", result.printed[0])));
     }
 

@@ -191,10 +191,9 @@ async fn only_the_token_holder_can_host_restrict_or_end_a_class() {
     host.send_class_command(Command::MayAsk(RequestPolicy::Never)).await;
     anna.receive_until(|anna| anna.class.may_ask == RequestPolicy::Never).await;
     anna.send_version_2_set("city", "Oslo").await;
-    assert_eq!(
-        anna.wait_for_response().await,
-        (403, "the host has switched requests off".to_string())
-    );
+    let (status, reason) = anna.wait_for_response().await;
+    assert_eq!(status, 403, "{reason}");
+    expect![""].assert_eq(&reason);
 
     // ...and end the class.
     host.send_class_command(Command::End).await;
@@ -284,7 +283,7 @@ async fn a_participant_can_join_by_polling() {
             .any(|message| matches!(message, ToParticipant::Shows(news) if news.run.is_some()))
     );
 
-    // Joining again on the same polling connection isn't an HTTP error.
+    // Joining again is accepted as a change of name, even with a different ID.
     let (status, _) = poll(hub, &[join_message(&"x".repeat(100), "")]).await;
     assert_eq!(status, 200);
 }

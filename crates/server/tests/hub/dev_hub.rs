@@ -3,6 +3,7 @@
 
 use std::process::{Command, Stdio};
 
+use expect_test::expect;
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, Position, RunUpdate};
 use test_server::{HostTab, Server, http_get};
 
@@ -47,7 +48,7 @@ async fn the_dev_server_serves_requests_and_keeps_a_program_that_it_cannot_run()
         }
     };
     assert_eq!(status, 503, "{body}");
-    assert!(body.contains("JavaScript engine is still being built"), "{body}");
+    expect![""].assert_eq(&body);
 
     // `wait` closes the server's standard input, which makes it exit.
     assert!(server.child.wait().unwrap().success());

@@ -2,20 +2,21 @@
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::fs;
+use std::net::SocketAddr;
 
+use expect_test::expect;
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::{
     FromFollower, FromHub, FromPage, OfferedRun, Position, Replacement, Seen, ToFollower,
 };
 use kvorum_playground::{Archive, Chain, Input, Playground};
 use kvorum_server::{Audience, Listeners, StoreListener};
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::{TempDir, tempdir};
-use test_server::{FollowerTab, HostTab, http_get};
+use test_server::{FollowerTab, HostTab, http_get, http_request};
 use tokio::net::TcpListener;
 
 use crate::restart::{copy_as_if_crashed, open_data, value_response};
-use crate::store::assert_responses;
 use crate::support::{get_json, start_server_with};
 
 fn playground_after(lines: &[&str]) -> Playground {
@@ -67,17 +68,20 @@ async fn tabs_follow_a_store_without_hosting_or_blocking_it() {
 async fn a_store_rejects_a_whole_batch_that_contains_an_experiment() {
     let folder = tempdir().unwrap();
     let mut tab = FollowerTab::connect(start_server_with(open_data(&folder)).await).await.unwrap();
+
+    let mut reasons = Vec::new();
     for line in
         ["wipe n1", "clients 2 keys 2 writes 100% every 20ms", "hold all", "rule prevote off"]
     {
         let seen = Seen { run: 0, events: 0, at: 0, until: 0 };
         tab.send(FromFollower::Act(seen, vec!["kill n2".into(), line.into()])).await;
         let answer = tab.receive().await.unwrap();
-        assert!(
-            matches!(&answer, ToFollower::Acted(Err(why)) if why.contains("copy")),
-            "{answer:?}"
-        );
+        let ToFollower::Acted(Err(reason)) = answer else { panic!("{line}: {answer:?}") };
+        reasons.push(reason);
     }
+
+    reasons.dedup();
+    expect![""].assert_eq(&reasons.join("\n"));
 
     // Not even the permitted `kill n2` was applied.
     tab.send_and_load_run(FromFollower::Begin).await;
@@ -137,9 +141,16 @@ async fn replacing_a_cluster_is_durable_reversible_and_leaves_a_backup() {
     assert!(Archive::parse(&text).is_ok() && text.contains("set city Oslo"), "{text}");
 }
 
+/// Sends `POST /repair`, which must succeed, and parses the response.
+async fn repair(hub: SocketAddr) -> Value {
+    let (status, body) = http_request(hub, "POST /repair", "").await;
+    assert_eq!(status, 200, "{body}");
+    serde_json::from_str(&body).unwrap()
+}
+
 #[tokio::test]
 async fn health_suggests_repair_and_one_repair_request_clears_any_fault() {
-    for (line, status) in [
+    for (line, health_status) in [
         ("kill n1 n2 n3", 503),
         ("pause n1 n2 n3", 503),
         ("partition n1 n2 | n3 n4 | n5", 503),
@@ -150,19 +161,22 @@ async fn health_suggests_repair_and_one_repair_request_clears_any_fault() {
     ] {
         let playground = playground_after(&["set city Oslo", line]);
         let folder = version_1_folder(&playground, Position::of(&playground));
+        let hub = start_server_with(open_data(&folder)).await;
 
-        let exchanges = [
-            ("GET /health", status, "POST /repair"),
-            ("GET /repair", 405, "POST"),
-            ("POST /repair", 200, "success"),
-        ];
-        assert_responses(start_server_with(open_data(&folder)).await, &exchanges).await;
+        let (status, body) = http_get(hub, "/health").await;
+        assert_eq!(status, health_status, "{line}: {body}");
+        assert!(body.contains("POST /repair"), "{line}: {body}");
+
+        // Only a POST request repairs the cluster.
+        let (status, body) = http_get(hub, "/repair").await;
+        assert!(status == 405 && body.contains("POST"), "{status} {body}");
+        assert_eq!(repair(hub).await["status"], "success", "{line}");
 
         // The repair survives a crash, so a second one has nothing to do.
         let copy = copy_as_if_crashed(folder.path());
         let hub = start_server_with(open_data(&copy)).await;
         assert_eq!(get_json(hub, "/health").await, json!({ "status": "healthy" }));
         assert_eq!(http_get(hub, "/get?key=city").await, value_response("Oslo"));
-        assert_responses(hub, &[("POST /repair", 200, r#""done":[]"#)]).await;
+        assert_eq!(repair(hub).await["done"], json!([]), "{line}");
     }
 }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::class::start_class_with;
-use crate::support::start_server;
+use crate::support::{start_server, transcript};
 
 /// Larger than the operating system's socket buffers, so the server has to read it.
 const LARGE_BODY_BYTES: usize = 12_000_000;
@@ -122,9 +122,15 @@ async fn in_a_class_only_the_host_may_send_large_websocket_messages() {
 #[tokio::test]
 async fn a_repeated_parameter_of_a_listing_is_rejected() {
     let hub = start_server().await;
-    for name in ["limit", "offset", "prefix", "after"] {
-        let expected = format!("the parameter `{name}` was given more than once\n");
-        assert_eq!(http_get(hub, &format!("/keys?{name}=1&{name}=2")).await, (400, expected));
-    }
+
+    let requests = [
+        "GET /keys?limit=1&limit=2",
+        "GET /keys?offset=1&offset=2",
+        "GET /keys?prefix=1&prefix=2",
+        "GET /keys?after=1&after=2",
+    ];
+    expect![""].assert_eq(&transcript(hub, &requests).await);
+
+    // An unknown parameter is ignored, even if it's repeated.
     assert_eq!(http_get(hub, "/keys?other=1&other=2").await.0, 200);
 }

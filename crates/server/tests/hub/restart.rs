@@ -6,6 +6,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use expect_test::expect;
 use kvorum_hub_protocol::{
     Command, FromHub, FromPage, FromParticipant, OfferedRun, Person, ToParticipant,
 };
@@ -75,7 +76,8 @@ async fn reads_wait_for_a_write_that_a_paused_page_has_not_applied() {
     let mut page = page.reconnect(restarted).await;
     page.offer_to_host(OfferedRun::Run).await;
     let (status, why) = page.get_while_hosting(restarted, "/get?key=city").await;
-    assert!(status == 503 && why.contains("paused"), "{why}");
+    assert_eq!(status, 503, "{why}");
+    expect![""].assert_eq(&why);
 
     // The write is still applied once the run resumes.
     page.send(FromPage::Leave).await;

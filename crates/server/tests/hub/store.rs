@@ -12,14 +12,6 @@ use crate::class::start_class_with;
 use crate::restart::{copy_as_if_crashed, open_data, value_response};
 use crate::support::{assert_no_violations, get_json, start_server, start_server_with, transcript};
 
-/// Sends each request, and compares the status and a part of the body.
-pub(crate) async fn assert_responses(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
-    for (request, status, part) in exchanges {
-        let (got, body) = http_request(hub, request, "").await;
-        assert!(got == *status && body.contains(part), "{request}: {got} {body}");
-    }
-}
-
 /// A 60 kB value that starts with the number of the write.
 fn large_value(number: usize) -> String {
     format!("{number}:{}", "x".repeat(60_000))
@@ -95,14 +87,16 @@ async fn an_added_node_gets_the_data_and_the_last_node_cannot_be_removed() {
     let hub = start_server().await;
     write_large(hub, 7).await;
 
-    // Replace the five original nodes with n6.
+    // Add n6, fail to remove the unknown n9, and then remove the five original nodes.
     expect![""].assert_eq(&transcript(hub, &["POST /nodes", "DELETE /nodes/n9"]).await);
     for node in 1..=5 {
         let response = http_request(hub, &format!("DELETE /nodes/n{node}"), "").await;
         assert_eq!(response, (200, "{\"status\":\"success\"}\n".to_string()), "n{node}");
     }
 
-    assert_responses(hub, &[("DELETE /nodes/n6", 409, "add another node first")]).await;
+    expect![""].assert_eq(&transcript(hub, &["DELETE /nodes/n6"]).await);
+
+    // Write number 4 was the last one to `k1`.
     assert!(http_get(hub, "/get?key=k1").await == value_response(&large_value(4)));
     assert_no_violations(hub).await;
 }

@@ -47,7 +47,7 @@ fn the_next_run_of_a_large_store_adds_only_what_has_changed() {
         writer.assert_stored();
     }
 
-    // Twelve runs added less than one of the store's 52 kB values.
+    // Twelve runs added fewer bytes than a single one of the store's values.
     assert!(writer.journal().strip_prefix(&before).unwrap().len() < 52_000);
 }
 
