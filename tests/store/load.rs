@@ -34,8 +34,11 @@ fn concurrent_reads_and_overwrites_leave_every_key_in_the_store() {
         assert_eq!(client.fetch_ok("GET /dump", "").lines().count(), KEYS);
         assert_eq!(client.fetch_json("GET /cluster")["broken"], json!([]));
 
-        // The store also accepts writes and reads with a JSON body.
-        client.fetch_ok("POST /set", r#"{"key":"k0","value":"blue"}"#);
+        // The store also accepts concurrent writes with a JSON body, and a read with one.
+        send_in_parallel(20, connect, 0..KEYS, |client, number| {
+            let body = json!({ "key": format!("k{number}"), "value": "blue" });
+            client.fetch_ok("POST /set", &body.to_string());
+        });
         let response = client.fetch_ok("POST /get", r#"{"key":"k0"}"#);
         assert_eq!(response.trim_end(), r#"{"value":"blue"}"#);
     }

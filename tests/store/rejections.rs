@@ -10,7 +10,7 @@ use crate::servers::{Backend, Member, Server, app_folder, kvorum, wait_until};
 #[track_caller]
 fn fetch_error(client: &mut Client, request: &str, expected_status: u16) -> String {
     let (status, body) = client.fetch_text(request, "").unwrap();
-    assert_eq!(status, expected_status, "{request}: {body}");
+    assert_eq!(status, expected_status, "{request:.80}: {body}");
     body
 }
 
@@ -67,7 +67,7 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
     let write_request = |bytes| format!("GET /set?key=k&value={}", "x".repeat(bytes));
 
     // A request that's too large writes nothing.
-    client.assert_response(&write_request(30_000), 413, "--max-request-bytes");
+    expect![""].assert_eq(&fetch_error(&mut client, &write_request(30_000), 413));
     client.assert_response("GET /get?key=k", 404, "Key not found");
 
     // Once the database is full, even tiny writes fail, but reads still work.
@@ -126,9 +126,10 @@ fn without_a_majority_writes_fail_and_the_missing_members_are_reported() {
     assert_eq!(killed["address"], format!("http://{killed_address}"));
     assert_eq!(killed["problem"], "Connection refused: etcd is not running");
 
-    // The health check fails, and it gives the reason to a client that has the token.
+    // The health check fails, but only a client that has the token learns why.
     client.assert_response("GET /health", 503, "majority");
-    Client::new(server.address).assert_response("GET /health", 503, "can't serve");
+    let mut client_without_token = Client::new(server.address);
+    expect![""].assert_eq(&fetch_error(&mut client_without_token, "GET /health", 503));
 
     // Only stale reads still work.
     client.assert_response("GET /set?key=k&value=2", 503, "nothing was changed");

@@ -94,6 +94,9 @@ async fn members_agree_and_keep_every_write_despite_dropped_and_delayed_messages
     let count = |text: &str| trace.matches(text).count();
     assert_eq!(count("\"ended\""), 0, "a member crashed");
     assert_eq!(count("undecoded"), 0, "the proxy couldn't decode a message");
-    assert!(count("\"dropped\"") > 10, "too few messages were dropped");
-    assert!(count("\"written\"") > 100, "too few writes succeeded");
+
+    // Make sure that the run was a meaningful test.
+    let (dropped, written) = (count("\"dropped\""), count("\"written\""));
+    assert!(dropped > 10, "only {dropped} messages were dropped");
+    assert!(written > 100, "only {written} writes succeeded");
 }

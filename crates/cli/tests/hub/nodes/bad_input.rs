@@ -149,7 +149,7 @@ async fn starting_a_file_that_is_not_executable_fails_with_a_hint() {
 async fn starting_a_program_that_exits_at_once_fails_with_its_status_and_output() {
     let error = start_error("sh -c 'echo oh no >&2; exit 3'", 60_000).await;
 
-    assert!(error.contains("n1 exited: exit status 3, after printing `oh no`."), "{error}");
+    expect![""].assert_eq(&error);
 }
 
 #[tokio::test]
