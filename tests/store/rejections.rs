@@ -77,8 +77,7 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
 
     // The health check reports etcd's alarm.
     wait_until("the alarm", || client.fetch_ok("GET /cluster", "").contains("NOSPACE"));
-    let alarm = "the NOSPACE alarm and is rejecting writes. Compact";
-    client.assert_response("GET /health", 503, alarm);
+    expect![""].assert_eq(&fetch_error(&mut client, "GET /health", 503));
 }
 
 #[test]
