@@ -17,8 +17,8 @@
 //! | `ui` | Shared components, hooks, and canvas helpers |
 //! | `browser` | Wrappers for the browser's APIs, such as the URL, storage, and focus |
 //!
-//! `ARCHITECTURE.md` lists which modules may import which, and `tests/library/layers.rs` enforces
-//! that list.
+//! `ARCHITECTURE.md` lists which modules may import which, and `tests/repository/layers.rs`
+//! enforces that list.
 //!
 //! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
 //! `bin/` contains the entry point for the command-line tool.

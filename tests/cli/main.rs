@@ -1,12 +1,11 @@
-//! Tests the `kvorum` command by running it as a user would. These tests also cover scripts,
-//! homework grading, and the examples in the documentation.
+//! Tests the `kvorum` command by running it as a user would. These tests also cover scripts and
+//! homework grading.
 
 // `wasm-pack test` builds every test target for WebAssembly.
 #![cfg(any(unix, windows))]
 
 mod binary;
 mod build_script;
-mod docs;
 mod dump;
 mod errors;
 mod explain;

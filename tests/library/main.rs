@@ -1,5 +1,5 @@
 //! Tests the parts of the library that don't need a JavaScript engine, including Raft, the
-//! checkers, and the lessons. These tests also check the structure of the codebase.
+//! checkers, and the lessons.
 //!
 //! Don't install an engine in any of these tests. It would stay installed for the whole process and
 //! interfere with the tests in `without_engine.rs`.
@@ -8,14 +8,15 @@ mod api;
 mod behaviors;
 mod boards;
 mod digests;
-mod layers;
+mod layout;
 mod lessons;
 mod properties;
 mod protocol_faults;
 mod raft_paper;
 mod raft_scripts;
+mod signs;
 mod swarm;
-mod text_and_layout;
+mod text;
 mod traces;
 mod without_engine;
 

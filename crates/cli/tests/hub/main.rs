@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 mod crashes;
-mod data_speed;
+mod data_folder;
 mod interface;
 #[cfg(target_os = "linux")]
 mod load;
