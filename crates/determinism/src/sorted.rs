@@ -459,11 +459,7 @@ mod tests {
 
             // Both maps have the same encoding.
             let bytes = postcard::to_allocvec(&tree).unwrap();
-            assert_eq!(
-                postcard::to_allocvec(&map).unwrap(),
-                bytes,
-                "seed {seed}"
-            );
+            assert_eq!(postcard::to_allocvec(&map).unwrap(), bytes, "seed {seed}");
             assert_eq!(postcard::from_bytes::<SortedMap<u64, i32>>(&bytes).unwrap(), map);
         }
     }

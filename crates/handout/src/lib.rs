@@ -170,7 +170,7 @@ mod tests {
         assert_eq!(extract_file(&html, INDEX_FILE), PAGE);
         assert_eq!(extract_file(&html, "a.js"), "</script> of a.js");
         assert_eq!(extract_file(&html, CONTENT_FILE), "set city Київ");
-        
+
         assert!(is_handout(&html));
         assert!(!is_handout(PAGE));
     }
@@ -184,7 +184,11 @@ mod tests {
 
             // Unescaped text would add HTML delimiters or non-ASCII characters.
             for delimiter in ['<', '>', '"'] {
-                assert_eq!(html.matches(delimiter).count(), baseline.matches(delimiter).count(), "{text}");
+                assert_eq!(
+                    html.matches(delimiter).count(),
+                    baseline.matches(delimiter).count(),
+                    "{text}"
+                );
             }
             assert!(html.is_ascii(), "{text}");
         }

@@ -120,8 +120,10 @@ mod tests {
             values.push(ProgramValue::Map(
                 items.iter().map(|key| (key.clone(), list.clone())).collect(),
             ));
-            values.push(ProgramValue::record([("log", list.clone()), ("term", ProgramValue::Null)]));
-            values.push(ProgramValue::record([("vote", ProgramValue::Null), ("log", list.clone())]));
+            values
+                .push(ProgramValue::record([("log", list.clone()), ("term", ProgramValue::Null)]));
+            values
+                .push(ProgramValue::record([("vote", ProgramValue::Null), ("log", list.clone())]));
             values.extend([list, ProgramValue::Set(items.into())]);
         }
 

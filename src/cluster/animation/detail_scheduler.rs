@@ -113,7 +113,11 @@ mod tests {
 
         // One late frame, followed by frames at 60 Hz.
         scheduler.frame(500.0, true, false);
-        assert_eq!(run_frames(&mut scheduler, 7, 16.7), all_within_frames, "one late frame changes nothing");
+        assert_eq!(
+            run_frames(&mut scheduler, 7, 16.7),
+            all_within_frames,
+            "one late frame changes nothing"
+        );
 
         // At 30 Hz, each frame is followed by one detail instead.
         let (within, after) = run_frames(&mut scheduler, 1_000, 33.3);

@@ -149,7 +149,9 @@ mod tests {
     #[test]
     fn each_render_updates_a_few_cards_and_none_lags_far_behind() {
         // A render updates an eighth of the cards, rounded up, but at least two.
-        for (count, updated_cards, max_lag) in [(1, 1, 0), (2, 2, 0), (5, 2, 2), (17, 3, 5), (51, 7, 7)] {
+        for (count, updated_cards, max_lag) in
+            [(1, 1, 0), (2, 2, 0), (5, 2, 2), (17, 3, 5), (51, 7, 7)]
+        {
             let mut turns = Turns::default();
             assert!(!turns.advance(cards(count, 0)), "the first render shows all");
 
@@ -193,7 +195,8 @@ mod tests {
                 // The four followers take turns in pairs, so they lag by at most one render.
                 let shown = shown_log_lengths(&turns);
                 assert!(
-                    shown[leader] == latest_len && shown.iter().all(|length| latest_len - length <= 1),
+                    shown[leader] == latest_len
+                        && shown.iter().all(|length| latest_len - length <= 1),
                     "{shown:?}"
                 );
             }

@@ -308,7 +308,11 @@ mod tests {
         assert_eq!(press(&keymap, "r"), Some(Shortcut::Share));
         assert_eq!(press(&keymap, "?"), Some(Shortcut::Help));
         assert_eq!(press(&keymap, "s"), None);
-        assert_eq!(keymap.shortcut("k", Focus::Elsewhere, true), Some(Shortcut::Commands), "Ctrl+K");
+        assert_eq!(
+            keymap.shortcut("k", Focus::Elsewhere, true),
+            Some(Shortcut::Commands),
+            "Ctrl+K"
+        );
 
         assert_eq!(keymap.label(row_of(Shortcut::Share)), "r");
         assert_eq!(keymap.label(row_of(Shortcut::Runs)), "");

@@ -166,8 +166,11 @@ mod tests {
         assert_eq!(after(&[ShowSheet(Sheet::Request), CloseSheet(Sheet::Request)]).sheet, None);
 
         // The controls have replaced the sheet that's being closed.
-        let panels =
-            after(&[ShowSheet(Sheet::Request), ShowSheet(Sheet::Controls), CloseSheet(Sheet::Request)]);
+        let panels = after(&[
+            ShowSheet(Sheet::Request),
+            ShowSheet(Sheet::Controls),
+            CloseSheet(Sheet::Request),
+        ]);
         assert_eq!(panels.sheet, Some(Sheet::Controls));
     }
 

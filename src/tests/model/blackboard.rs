@@ -167,7 +167,8 @@ fn manual_mode_applies_each_choice_while_paused_and_ends_on_play() {
         world.send(Shortcut::ByHand);
 
         // The second election also has to get past nodes that have just heard from a leader.
-        for (line, leader) in [("timeout n2", Some(2)), ("kill n2", None), ("timeout n3", Some(3))] {
+        for (line, leader) in [("timeout n2", Some(2)), ("kill n2", None), ("timeout n3", Some(3))]
+        {
             world.send(Input::Act(action(line)));
 
             // Deliver every held message.

@@ -1,6 +1,5 @@
 //! Opening and closing the code editor.
 
-
 use super::world::World;
 use super::{paused_after, run_state};
 use crate::model::editor::EditorEvent;
@@ -37,7 +36,10 @@ fn opening_the_editor_changes_neither_the_cluster_nor_the_open_drawer() {
     world.send(AppearanceMessage::Drawer(Drawer::Faults));
     open_editor(&mut world);
     world.send(AppearanceMessage::Code);
-    assert_eq!((run_state(&world.state), world.state.appearance.screen.mode), (before, Mode::Faults));
+    assert_eq!(
+        (run_state(&world.state), world.state.appearance.screen.mode),
+        (before, Mode::Faults)
+    );
 }
 
 #[test]

@@ -104,7 +104,8 @@ impl RandomSession {
         let has_hub = rng.range(0..=1) == 1;
         let world = World::open("?nodes=2", has_hub, seed);
         let (choices, actions) = (Vec::new(), Vec::new());
-        let mut session = Self { world, rng, choices, actions, current_run_start: 0, is_in_lesson: false };
+        let mut session =
+            Self { world, rng, choices, actions, current_run_start: 0, is_in_lesson: false };
 
         let result = catch_unwind(AssertUnwindSafe(|| {
             (0..STEPS).for_each(|_| session.step());
@@ -208,7 +209,8 @@ impl RandomSession {
             _ => vec![AppearanceMessage::Code.into()],
         };
 
-        let shows_own_cluster = is_idle && !state.is_editor_open() && state.playground.program().is_none();
+        let shows_own_cluster =
+            is_idle && !state.is_editor_open() && state.playground.program().is_none();
         events.into_iter().for_each(|event| self.world.send(event));
         if !is_preview {
             assert_eq!(run_state(&self.world.state), before, "looking has changed the run");
@@ -219,7 +221,11 @@ impl RandomSession {
             self.world.tick();
             self.world.step(Part::Network);
             self.world.tick();
-            assert_eq!(run_state(&self.world.state).0, before.0, "opening Code has changed the run");
+            assert_eq!(
+                run_state(&self.world.state).0,
+                before.0,
+                "opening Code has changed the run"
+            );
         }
     }
 

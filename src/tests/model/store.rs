@@ -137,8 +137,13 @@ fn a_single_request_is_animated_but_a_burst_is_skipped_in_one_step() {
             run_frames(&mut world, 1);
             world.state.playground.instant()
         });
-        let shown_instants: BTreeSet<_> = shown_instants.filter(|instant| *instant != before).collect();
-        assert_eq!(shown_instants, [server(&mut world).playground.instant()].into(), "only the latest instant is shown");
+        let shown_instants: BTreeSet<_> =
+            shown_instants.filter(|instant| *instant != before).collect();
+        assert_eq!(
+            shown_instants,
+            [server(&mut world).playground.instant()].into(),
+            "only the latest instant is shown"
+        );
     }
 
     // Skipping ahead never required a seek.
@@ -220,7 +225,9 @@ fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
 fn start_over_and_its_undo_both_require_confirmation_even_after_a_reload() {
     let mut world = open_shop();
 
-    for (key, before, after) in [(Shortcut::StartOver, ORDER_PAID_DUMP, ""), (Shortcut::Undo, "", ORDER_PAID_DUMP)] {
+    for (key, before, after) in
+        [(Shortcut::StartOver, ORDER_PAID_DUMP, ""), (Shortcut::Undo, "", ORDER_PAID_DUMP)]
+    {
         world.send(key);
         world.settle();
         assert!(world.state.pending_confirmation().is_some());

@@ -74,7 +74,8 @@ impl ModelLog {
         match change {
             Change::Append(term_increase) => {
                 let data = Data::new(number.to_le_bytes().to_vec());
-                let entry = Entry { term: Term(term.0 + term_increase), payload: Payload::Command(data) };
+                let entry =
+                    Entry { term: Term(term.0 + term_increase), payload: Payload::Command(data) };
                 let index = Index::after(self.last().map(|last| last.index));
                 let position = Position { term: entry.term, index };
                 self.kept.push((index, entry.clone()));
@@ -88,8 +89,10 @@ impl ModelLog {
             Change::BeginAfter(offset, term_increase) => {
                 let Some(index) = self.index_at(*offset) else { return };
                 let matching_term = self.term_at(index).filter(|_| term_increase.is_none());
-                let base =
-                    Position { term: matching_term.unwrap_or(Term(term.0 + term_increase.unwrap_or(1))), index };
+                let base = Position {
+                    term: matching_term.unwrap_or(Term(term.0 + term_increase.unwrap_or(1))),
+                    index,
+                };
                 log.begin_after(base);
                 if Some(index) < self.base_index() {
                     return;

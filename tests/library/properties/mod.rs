@@ -23,6 +23,10 @@ fn any_command() -> impl Strategy<Value = Command> {
     prop_oneof![
         (any_key(), any_value()).prop_map(|(key, value)| Command::Set { key, value }),
         any_key().prop_map(|key| Command::Delete { key }),
-        (any_key(), any_value(), any_value()).prop_map(|(key, old, new)| Command::Cas { key, old, new }),
+        (any_key(), any_value(), any_value()).prop_map(|(key, old, new)| Command::Cas {
+            key,
+            old,
+            new
+        }),
     ]
 }

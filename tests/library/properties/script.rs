@@ -15,7 +15,8 @@ fn any_operation() -> impl Strategy<Value = Operation> {
     let consistency = prop::sample::select(Consistency::ALL.to_vec());
     prop_oneof![
         any_command().prop_map(Operation::Write),
-        (any_key(), consistency).prop_map(|(key, consistency)| Operation::Read { key, consistency }),
+        (any_key(), consistency)
+            .prop_map(|(key, consistency)| Operation::Read { key, consistency }),
     ]
 }
 

@@ -19,7 +19,12 @@ const FLAGS: [&str; 3] = [
 /// Whether the arguments parse. The added `--help` keeps the command from running.
 fn accepts_arguments(program: &str, arguments: &str) -> bool {
     let arguments = arguments.split_whitespace().chain(["--help"]);
-    Command::new(program).args(arguments).output().expect("the program can be started").status.success()
+    Command::new(program)
+        .args(arguments)
+        .output()
+        .expect("the program can be started")
+        .status
+        .success()
 }
 
 #[test]

@@ -209,7 +209,8 @@ async fn sixty_participants_stay_connected_and_every_write_is_acknowledged() {
     lags.sort_unstable();
     let dropped = stats.iter().filter(|it| it.was_dropped).count();
     let writes_sent: usize = stats.iter().map(|participant| participant.writes_sent).sum();
-    let writes_acknowledged: usize = stats.iter().map(|participant| participant.writes_acknowledged).sum();
+    let writes_acknowledged: usize =
+        stats.iter().map(|participant| participant.writes_acknowledged).sum();
     let figures = json!({
         "class_lag_ms_p95": lags[lags.len() * 95 / 100].as_millis(),
         "class_hub_cpu_percent": (1_000.0 * cpu_share).round() / 10.0,
@@ -217,7 +218,11 @@ async fn sixty_participants_stay_connected_and_every_write_is_acknowledged() {
     });
     println!("{figures}");
 
-    assert_eq!((dropped, writes_acknowledged), (0, writes_sent), "nobody is dropped, and every write is acknowledged");
+    assert_eq!(
+        (dropped, writes_acknowledged),
+        (0, writes_sent),
+        "nobody is dropped, and every write is acknowledged"
+    );
     assert!(writes_sent > 0);
     assert!(stats.iter().all(|it| !it.lags.is_empty()), "everyone sees the host's updates");
 }
@@ -265,7 +270,10 @@ async fn a_class_keeps_running_during_a_flood_of_hostile_connections() {
     for round in 0..sweep::size(1, 3) {
         let mut hostile = JoinSet::new();
         for number in 0..HOSTILE_CONNECTIONS {
-            hostile.spawn(run_hostile_connection(server.address, number + round * HOSTILE_CONNECTIONS));
+            hostile.spawn(run_hostile_connection(
+                server.address,
+                number + round * HOSTILE_CONNECTIONS,
+            ));
         }
 
         // The host's update still reaches Anna.

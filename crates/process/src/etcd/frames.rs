@@ -237,8 +237,10 @@ mod tests {
 
     #[test]
     fn a_recorded_append_stream_is_decoded() {
-        let appends: Vec<_> =
-            decode_in_chunks(StreamKind::Append, APPEND, 1).iter().filter_map(Frame::message).collect();
+        let appends: Vec<_> = decode_in_chunks(StreamKind::Append, APPEND, 1)
+            .iter()
+            .filter_map(Frame::message)
+            .collect();
 
         assert!(appends.iter().all(|message| message.kind == Kind::App && message.term > 0));
         let entries = appends.iter().flat_map(|message| &message.entries);
@@ -252,8 +254,10 @@ mod tests {
 
     #[test]
     fn a_recorded_message_stream_is_decoded() {
-        let messages: Vec<_> =
-            decode_in_chunks(StreamKind::Message, MESSAGE, 1).iter().filter_map(Frame::message).collect();
+        let messages: Vec<_> = decode_in_chunks(StreamKind::Message, MESSAGE, 1)
+            .iter()
+            .filter_map(Frame::message)
+            .collect();
 
         assert!(messages.iter().any(|message| message.kind == Kind::VoteResp));
         assert!(messages.iter().all(|message| message.kind != Kind::Other));

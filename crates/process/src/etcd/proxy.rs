@@ -389,8 +389,8 @@ mod tests {
                 BYTES.chunks(7).map(|chunk| Ok::<_, Infallible>(Bytes::from_static(chunk))),
             ))
         };
-        let router =
-            Router::new().route("/raft/stream/msgapp/2", get(move || async move { chunked_body() }));
+        let router = Router::new()
+            .route("/raft/stream/msgapp/2", get(move || async move { chunked_body() }));
         tokio::spawn(async move { axum::serve(member, router).await });
 
         // Start n1's proxy.
@@ -398,7 +398,10 @@ mod tests {
         let network = Arc::new(Network::new(Arc::clone(&journal), Duration::from_millis(5)));
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        tokio::spawn(serve(listener, MemberProxy { node: 1, network, addresses, http: http_client() }));
+        tokio::spawn(serve(
+            listener,
+            MemberProxy { node: 1, network, addresses, http: http_client() },
+        ));
 
         // Request the stream as n2.
         let request = Request::get(format!("http://127.0.0.1:{port}/raft/stream/msgapp/2"))

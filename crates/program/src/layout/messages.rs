@@ -243,7 +243,8 @@ mod tests {
 
         // Counts the entries that are found in an AppendEntries message that carries two.
         let count_entries = |index_offset, prev_log_index, first_term| {
-            let numbering = Numbering { prev_log_index: Some(index_offset), ..Numbering::default() };
+            let numbering =
+                Numbering { prev_log_index: Some(index_offset), ..Numbering::default() };
             let layout = MessageLayout::for_module(numbering);
             let message = ProgramValue::record([
                 ("type", ProgramValue::text("AppendEntries")),

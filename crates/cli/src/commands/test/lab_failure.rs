@@ -223,7 +223,8 @@ mod tests {
         // Only the second violation is confirmed.
         withdraw_guesses(&mut judgments, &[Some(Property::StateMachineSafety), None]);
 
-        let is_still_violated: Vec<_> = judgments.iter().map(|(_, judgment)| *judgment == broken).collect();
+        let is_still_violated: Vec<_> =
+            judgments.iter().map(|(_, judgment)| *judgment == broken).collect();
         assert_eq!(is_still_violated, [false, true, true]);
     }
 }

@@ -95,7 +95,12 @@ async fn the_cluster_starts_and_reports_a_node_that_ignores_init() {
     })
     .await;
 
-    nodes.wait_for_trace(r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#, 1).await;
+    nodes
+        .wait_for_trace(
+            r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#,
+            1,
+        )
+        .await;
 }
 
 #[tokio::test]

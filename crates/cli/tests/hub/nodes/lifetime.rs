@@ -51,12 +51,19 @@ async fn killing_the_command_ends_all_nodes_and_their_children() {
 
         // Wait until both nodes have started their two children, and n2 is paused.
         let all_pids = || pids(folder.path()).concat();
-        wait_until("a pause", || all_pids().iter().any(|pid| process_state(pid) == Some('T'))).await;
-        wait_until("six processes", || all_pids().iter().filter_map(|pid| process_state(pid)).count() == 6).await;
+        wait_until("a pause", || all_pids().iter().any(|pid| process_state(pid) == Some('T')))
+            .await;
+        wait_until("six processes", || {
+            all_pids().iter().filter_map(|pid| process_state(pid)).count() == 6
+        })
+        .await;
 
         kill_process_group(Pid::from_child(&kvorum), signal).unwrap();
         kvorum.wait().unwrap();
-        wait_until("all processes to exit", || all_pids().iter().all(|pid| process_state(pid).is_none())).await;
+        wait_until("all processes to exit", || {
+            all_pids().iter().all(|pid| process_state(pid).is_none())
+        })
+        .await;
     }
 }
 
@@ -64,13 +71,18 @@ async fn killing_the_command_ends_all_nodes_and_their_children() {
 #[ignore = "needs Python and Node.js"]
 async fn the_children_of_a_node_are_paused_and_killed_with_it() {
     // This time, both children stay in the node's process group.
-    let nodes = Nodes::start_python(&NODE_WITH_CHILDREN.replace("(False, True)", "(False, False)")).await;
-    let count_in_state =
-        |wanted| pids(nodes.folder.path()).concat().iter().filter(|it| process_state(it) == wanted).count();
+    let nodes =
+        Nodes::start_python(&NODE_WITH_CHILDREN.replace("(False, True)", "(False, False)")).await;
+    let count_in_state = |wanted| {
+        pids(nodes.folder.path()).concat().iter().filter(|it| process_state(it) == wanted).count()
+    };
 
     nodes.run_script("pause n1").await;
     wait_until("three paused processes", || count_in_state(Some('T')) == 3).await;
 
     nodes.run_script("kill n1").await;
-    wait_until("three ended processes", || count_in_state(None) == 3 && count_in_state(Some('T')) == 0).await;
+    wait_until("three ended processes", || {
+        count_in_state(None) == 3 && count_in_state(Some('T')) == 0
+    })
+    .await;
 }

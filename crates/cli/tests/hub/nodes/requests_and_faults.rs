@@ -22,13 +22,15 @@ async fn send_request(nodes: &Nodes, line: &str) -> TraceAnswer {
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
 async fn the_python_raft_keeps_its_data_through_kills_and_partitions() {
-    let nodes = Nodes::start(|folder| default_options(example_program("python3", "raft.py"), folder)).await;
+    let nodes =
+        Nodes::start(|folder| default_options(example_program("python3", "raft.py"), folder)).await;
 
     // A busy machine may depose a leader at any time, so retry until the response is definite.
     let assert_eventually = async |line, wanted: TraceAnswer| {
         for _ in 0..50 {
             nodes.run_script("wait leader").await;
-            let Ok(answer) = tokio::time::timeout(Duration::from_secs(5), send_request(&nodes, line)).await
+            let Ok(answer) =
+                tokio::time::timeout(Duration::from_secs(5), send_request(&nodes, line)).await
             else {
                 continue;
             };
@@ -73,7 +75,9 @@ else: reply(type="error", code=20)"#;
 async fn a_data_folder_survives_a_kill_but_not_a_wipe() {
     let nodes = Nodes::start_python(REGISTER).await;
 
-    nodes.run_script("set a 1 via n1\nkill n1\nrestart n1\nget a from n1\nexpect answer value 1").await;
+    nodes
+        .run_script("set a 1 via n1\nkill n1\nrestart n1\nget a from n1\nexpect answer value 1")
+        .await;
 
     // A wipe empties the folder, and leaves the node down.
     nodes.run_script("wipe n1").await;
@@ -124,9 +128,11 @@ async fn send_notes_to_n2(nodes: &Nodes, numbers: impl IntoIterator<Item = u32>)
 async fn messages_in_flight_can_be_dropped_duplicated_delivered_and_delayed() {
     // With this latency, no message arrives unless the test intervenes.
     let latency = Duration::from_secs(3_600);
-    let nodes =
-        Nodes::start(|folder| Options { latency, ..default_options(python_program(folder.path(), NOTE_SENDER), folder) })
-            .await;
+    let nodes = Nodes::start(|folder| Options {
+        latency,
+        ..default_options(python_program(folder.path(), NOTE_SENDER), folder)
+    })
+    .await;
     send_notes_to_n2(&nodes, [1, 2, 3, 4]).await;
     let apply_to_message = async |id, handling| {
         let action = Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling };
@@ -159,9 +165,11 @@ async fn messages_in_flight_can_be_dropped_duplicated_delivered_and_delayed() {
 #[ignore = "needs Python and Node.js"]
 async fn messages_keep_their_order_and_are_lost_only_by_faults() {
     let latency = Duration::from_millis(5);
-    let nodes =
-        Nodes::start(|folder| Options { latency, ..default_options(python_program(folder.path(), NOTE_SENDER), folder) })
-            .await;
+    let nodes = Nodes::start(|folder| Options {
+        latency,
+        ..default_options(python_program(folder.path(), NOTE_SENDER), folder)
+    })
+    .await;
 
     // A partition loses the first message...
     nodes.run_script("partition n1 | n2 n3").await;

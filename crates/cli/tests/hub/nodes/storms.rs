@@ -73,7 +73,8 @@ fn write_buggy_example(folder: &Path, name: &str, (original, wrong): (&str, &str
 }
 
 fn buggy_raft_js(folder: &Path, change: (&str, &str)) -> NodeCommand {
-    NodeCommand::new(&["node".into(), write_buggy_example(folder, "raft.js", change)]).expect("a command")
+    NodeCommand::new(&["node".into(), write_buggy_example(folder, "raft.js", change)])
+        .expect("a command")
 }
 
 /// Runs `headless run` in `folder`, and returns its exit status and output.
@@ -100,7 +101,9 @@ fn undecided_keys(recording: &str) -> u64 {
         for call in cluster.calls() {
             match call {
                 CallEvent::Began { id, operation, .. } => checker.began(*id, operation),
-                CallEvent::Ended { id, answer, .. } => checker.ended(*id, answer).expect("an order"),
+                CallEvent::Ended { id, answer, .. } => {
+                    checker.ended(*id, answer).expect("an order")
+                }
             }
         }
     }
@@ -139,7 +142,11 @@ async fn the_example_rafts_in_rust_javascript_and_python_pass() {
 #[ignore = "needs Python and Node.js"]
 fn a_vote_that_is_not_saved_is_caught_and_recorded() {
     let folder = ScratchFolder::new().unwrap();
-    write_buggy_example(folder.path(), "raft.py", (r#""vote": self.voted_for,"#, r#""vote": None,"#));
+    write_buggy_example(
+        folder.path(),
+        "raft.py",
+        (r#""vote": self.voted_for,"#, r#""vote": None,"#),
+    );
 
     // The report shows both votes, and no irrelevant advice.
     let (status, text) = run_headless(
@@ -236,7 +243,8 @@ async fn counting_a_vote_twice_violates_election_safety() {
         latency: MESSAGE_LATENCY,
         ..default_options(buggy_raft_js(folder.path(), change), folder)
     });
-    let (nodes, plan) = (nodes.await, make_plan(LONG_SECONDS, Workload::LinKv, "partition,delay,duplicate"));
+    let (nodes, plan) =
+        (nodes.await, make_plan(LONG_SECONDS, Workload::LinKv, "partition,delay,duplicate"));
 
     let report = fault_injection::run_plan(nodes.cluster.clone().into(), &plan).await.unwrap();
 
@@ -271,7 +279,10 @@ async fn the_example_programs_pass_their_workloads() {
 
     let passes = examples.map(async |(workload, program, faults, property)| {
         let plan = Plan { convergence_timeout_beats: 120, ..make_plan(2, workload, faults) };
-        assert_eq!(assert_storm_passes(plan, &program).await.passed_properties, ["program", "liveness", property]);
+        assert_eq!(
+            assert_storm_passes(plan, &program).await.passed_properties,
+            ["program", "liveness", property]
+        );
     });
     join_all(passes).await;
 }
@@ -329,8 +340,10 @@ async fn a_program_that_ignores_requests_rejects_them_or_crashes_fails() {
     ];
 
     let failed = wrong.map(async |(line, expected, liveness_timeout_beats)| {
-        let plan = Plan { liveness_timeout_beats, ..make_plan(LONG_SECONDS, Workload::LinKv, "none") };
-        let report = run_storm(&plan, |folder| python_program(folder, &format!("{starts}\n{line}"))).await;
+        let plan =
+            Plan { liveness_timeout_beats, ..make_plan(LONG_SECONDS, Workload::LinKv, "none") };
+        let report =
+            run_storm(&plan, |folder| python_program(folder, &format!("{starts}\n{line}"))).await;
         assert!(report.has_violation() && report.to_string().contains(expected), "{report}");
     });
     join_all(failed).await;
@@ -345,7 +358,9 @@ async fn final_reads_find_lost_writes() {
 if kind in ('init', 'write'): reply(type=kind + '_ok')
 else: reply(type='error', code=20 if time.time() > written + 2 else 11)";
 
-    let report = run_storm(&make_plan(1, Workload::LinKv, "none"), |folder| python_program(folder, lines)).await;
+    let report =
+        run_storm(&make_plan(1, Workload::LinKv, "none"), |folder| python_program(folder, lines))
+            .await;
 
     assert_eq!(report.violated_properties, ["linearizability"], "{report}");
 }

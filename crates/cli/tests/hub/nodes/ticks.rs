@@ -106,7 +106,10 @@ fn a_search_on_the_python_raft_passes_and_is_reproducible() {
     assert!(dir.read("one.trace") == dir.read("other.trace"));
 
     // The trace has the nodes' stderr, responses, and Raft messages.
-    assert_contains_all(&dir.read("one.trace"), &["\"printed\"", "leads term", "\"answered\"", "\"App\""]);
+    assert_contains_all(
+        &dir.read("one.trace"),
+        &["\"printed\"", "leads term", "\"answered\"", "\"App\""],
+    );
     assert_eq!(dir.violated_properties("one.trace"), [""; 0]);
 }
 
@@ -135,7 +138,10 @@ fn a_script_controls_timers_requests_and_data_folders() {
 
     // n1 recovers its log after the restart...
     let output = dir.run_script(script, PASSED);
-    assert_contains_all(&output, &["n1, line 1: starts in term 1 with 5 entries", "the value is blue"]);
+    assert_contains_all(
+        &output,
+        &["n1, line 1: starts in term 1 with 5 entries", "the value is blue"],
+    );
 
     // ...but n3 was wiped, so it starts empty both times.
     let n3_start_line = |what| match what {
@@ -167,7 +173,8 @@ fn find_and_shrink_bug(from: &str, to: &str, seeds: &str, expected_violation: &s
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_vote_that_is_not_saved_is_found_and_shrunk() {
-    let dir = find_and_shrink_bug(r#""vote": self.voted_for,"#, r#""vote": None,"#, "2..3", "voted for");
+    let dir =
+        find_and_shrink_bug(r#""vote": self.voted_for,"#, r#""vote": None,"#, "2..3", "voted for");
 
     assert_eq!(dir.violated_properties("found.trace"), ["one-vote"]);
 }
@@ -176,7 +183,12 @@ fn a_vote_that_is_not_saved_is_found_and_shrunk() {
 #[ignore = "needs Python and Node.js"]
 fn counting_a_denied_vote_is_found_and_shrunk() {
     // The candidate treats every response as a granted vote.
-    find_and_shrink_bug(r#"sender, body["vote_granted"])"#, "sender, True)", "0..1", "which is not a majority");
+    find_and_shrink_bug(
+        r#"sender, body["vote_granted"])"#,
+        "sender, True)",
+        "0..1",
+        "which is not a majority",
+    );
 }
 
 #[test]
@@ -199,8 +211,11 @@ fn the_example_store_is_linearizable_only_if_it_reloads_its_file() {
     let search = "swarm --seeds 0..3 --property linearizability";
     Workspace::new(example_store()).run(search, PASSED);
 
-    let forgetful =
-        Workspace::with_replacement(example_store(), "json.load(open(path)) if os.path.exists(path) else ", "");
+    let forgetful = Workspace::with_replacement(
+        example_store(),
+        "json.load(open(path)) if os.path.exists(path) else ",
+        "",
+    );
     assert_contains_all(&forgetful.run(search, FAILED), &["contradicts"]);
 }
 
@@ -213,7 +228,8 @@ fn a_write_is_delivered_once_despite_duplicates_and_retries() {
         r#"print("executed\x1b[2J", file=sys.stderr); answer = {"type": "error", "code": 13}"#;
     let script = "cluster 1 seed 1\nnetwork duplicate 100%\nset a 1\nexpect answer none";
 
-    let output = Workspace::with_replacement(example_store(), answer, log_and_fail).run_script(script, PASSED);
+    let output = Workspace::with_replacement(example_store(), answer, log_and_fail)
+        .run_script(script, PASSED);
 
     // The escape character is printed as a space.
     assert_eq!(output.matches(": executed [2J").count(), 1, "{output}");
@@ -327,7 +343,9 @@ fn a_go_panic_is_quoted_by_its_message_instead_of_its_last_line() {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_hanging_program_is_killed_after_ten_seconds() {
-    let dir = store_that_runs_on_write("print(os.getpid(), file=sys.stderr); import time; time.sleep(600)");
+    let dir = store_that_runs_on_write(
+        "print(os.getpid(), file=sys.stderr); import time; time.sleep(600)",
+    );
 
     let output = dir.run_script(WRITE_SCRIPT, ERROR);
     assert_contains_all(&output, &["n1: before line 3", "10 s"]);

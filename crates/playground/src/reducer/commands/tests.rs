@@ -285,7 +285,10 @@ fn an_action_scheduled_in_the_past_fails_the_script() {
 
     act(&mut playground, "at 1s kill n1\nat 500ms kill n2");
 
-    assert_eq!(finish_script(&mut playground), Err(Problem::InScript(2, Box::new(Problem::IsOver))));
+    assert_eq!(
+        finish_script(&mut playground),
+        Err(Problem::InScript(2, Box::new(Problem::IsOver)))
+    );
 }
 
 #[test]

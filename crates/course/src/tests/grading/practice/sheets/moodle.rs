@@ -3,8 +3,7 @@
 use expect_test::expect;
 
 use super::{
-    MOODLE_FILE, assert_fills, fill, link_to, practice_submission,
-    quarter_point_link, set,
+    MOODLE_FILE, assert_fills, fill, link_to, practice_submission, quarter_point_link, set,
 };
 use crate::CHALLENGES;
 use crate::tests::grading::submissions::solution_link;
