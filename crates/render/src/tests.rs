@@ -245,12 +245,16 @@ impl Frame {
             .any(|it| ends.contains(&it.view.from) && ends.contains(&it.view.to))
     }
 
-    fn check_caption(&self, beat: &Beat) -> Result<(), &'static str> {
+    fn reply_state(&self, beat: &Beat) -> subjects::ReplyState {
         let is_in_flight = self.motion.messages.iter().any(|it| it.view.shape == Shape::Answer);
         let facts = self.requests.iter().find(|it| Some(it.id) == beat.subject.request);
         let has_sender_left =
             facts.is_some_and(|it| it.node.is_some() && self.node(it.node).is_none());
-        subjects::check(beat, &self.view, subjects::ReplyState { is_in_flight, has_sender_left })?;
+        subjects::ReplyState { is_in_flight, has_sender_left }
+    }
+
+    fn check_caption(&self, beat: &Beat) -> Result<(), &'static str> {
+        subjects::check(beat, &self.view, self.reply_state(beat))?;
 
         let Beat { kind, text, node, .. } = beat;
         let (named, card) = (nodes_in(text), self.node(*node));

@@ -34,7 +34,7 @@ async fn a_cluster_that_bypasses_the_proxy_accepts_writes() {
 
 /// Returns a script that drops or delays a message to or from n1, or briefly cuts one of its links.
 fn random_fault(rng: &mut Rng) -> String {
-    let mut pick = |choices: &[&str]| rng.pick(choices).unwrap().to_string();
+    let mut pick = |choices: &[&str]| rng.pick(choices).expect("there are choices").to_string();
 
     let follower = pick(&["n2", "n3"]);
     let link = match pick(&["outgoing", "incoming"]).as_str() {

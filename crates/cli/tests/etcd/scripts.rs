@@ -11,7 +11,7 @@ use test_support::sweep;
 
 use crate::support::{run, start_cluster};
 
-/// `tests/cli/scripts.rs` runs the same scripts on a simulated cluster.
+/// `tests/cli/scripts` runs the same scripts on a simulated cluster.
 #[tokio::test]
 async fn the_shared_scripts_pass_on_etcd() {
     let files = list_entries(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/real"));
