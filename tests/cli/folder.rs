@@ -12,7 +12,7 @@ use crate::binary;
 pub(crate) struct Folder(pub(crate) TempDir);
 
 impl Folder {
-    pub(crate) fn with(files: &[(&str, &str)]) -> Self {
+    pub(crate) fn with_files(files: &[(&str, &str)]) -> Self {
         let folder = TempDir::new().expect("a folder");
         for (name, text) in files {
             let file = folder.path().join(name);
@@ -35,7 +35,7 @@ impl Folder {
         fs::read_to_string(self.0.path().join(name)).expect(name)
     }
 
-    pub(crate) fn names(&self) -> Vec<String> {
+    pub(crate) fn file_names(&self) -> Vec<String> {
         let entries = fs::read_dir(self.0.path()).expect("a folder").flatten();
         let mut names: Vec<_> = entries.map(|it| it.file_name().display().to_string()).collect();
         names.sort();
@@ -51,30 +51,30 @@ impl Folder {
     }
 
     /// Runs a command that must exit with `status`, and returns its stdout and stderr.
-    pub(crate) fn output(&self, arguments: &str, status: i32) -> (String, String) {
-        expect_status(binary::output_of(&mut self.command(arguments)), status)
+    pub(crate) fn stdout_and_stderr(&self, arguments: &str, status: i32) -> (String, String) {
+        assert_status(binary::output_of(&mut self.command(arguments)), status)
     }
 
-    pub(crate) fn text(&self, arguments: &str, status: i32) -> String {
-        self.output(arguments, status).0
+    pub(crate) fn stdout(&self, arguments: &str, status: i32) -> String {
+        self.stdout_and_stderr(arguments, status).0
     }
 
     pub(crate) fn json(&self, arguments: &str, status: i32) -> Value {
-        let text = self.text(&format!("{arguments} --json"), status);
+        let text = self.stdout(&format!("{arguments} --json"), status);
         serde_json::from_str(&text).expect(&text)
     }
 }
 
 /// Asserts that a command exited with `status`, and returns its stdout and stderr.
 #[track_caller]
-pub(crate) fn expect_status(output: Output, status: i32) -> (String, String) {
+pub(crate) fn assert_status(output: Output, status: i32) -> (String, String) {
     let (code, stdout, stderr) = binary::status_and_streams(output);
     assert_eq!(code, Some(status), "{stdout}{stderr}");
     (stdout, stderr)
 }
 
 #[track_caller]
-pub(crate) fn assert_has(text: &str, parts: &[&str]) {
+pub(crate) fn assert_contains_all(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "no `{part}` in:\n{text}");
     }

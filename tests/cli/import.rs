@@ -6,7 +6,7 @@ use std::path::Path;
 use expect_test::expect;
 use serde_json::Value;
 
-use crate::folder::{Folder, assert_has};
+use crate::folder::{Folder, assert_contains_all};
 use crate::scratch::{json_with_status, run_with_status};
 
 fn excerpt(name: &str) -> String {
@@ -26,7 +26,7 @@ fn each_change_of_leader_is_listed_with_its_causes() {
          fdatasync, took 2.4s (slow-disk.log, line 2)\n",
     ];
 
-    assert_has(&output, &lines);
+    assert_contains_all(&output, &lines);
 
     // Replaying the saved trace prints the same report.
     assert!(output.ends_with(&run_with_status(&["replay", "slow-disk.trace"], 0)), "{output}");
@@ -46,7 +46,10 @@ fn a_log_with_two_clusters_is_reported_as_covering_only_one() {
         0,
     );
 
-    assert_has(&output, &["The report covers only this run.", "line 1: the cluster of Consul\n"]);
+    assert_contains_all(
+        &output,
+        &["The report covers only this run.", "line 1: the cluster of Consul\n"],
+    );
 }
 
 #[test]
@@ -54,7 +57,7 @@ fn repeated_and_unused_lines_are_reported() {
     let output =
         run_with_status(&["import", &excerpt("overlapping-paste.log"), "--save", "paste.trace"], 0);
 
-    assert_has(
+    assert_contains_all(
         &output,
         &[
             "Skipped 2 lines that had already appeared",
@@ -72,7 +75,7 @@ fn timestamps_in_whole_seconds_come_with_a_warning() {
     let output =
         run_with_status(&["import", &excerpt("cut-first-line.log"), "--save", "cut.trace"], 0);
 
-    assert_has(&output, &["off by a second"]);
+    assert_contains_all(&output, &["off by a second"]);
 }
 
 #[test]
@@ -82,8 +85,8 @@ fn a_note_about_line_order_appears_in_the_text_the_json_and_a_replay() {
     let import = ["import", &log, "--save", "reversed.trace"];
 
     assert_eq!(run_with_status(&import, 0).matches(note).count(), 1);
-    assert_has(&json_with_status(&import, 0)["notes"].to_string(), &[note]);
-    assert_has(&run_with_status(&["replay", &log], 0), &[note]);
+    assert_contains_all(&json_with_status(&import, 0)["notes"].to_string(), &[note]);
+    assert_contains_all(&run_with_status(&["replay", &log], 0), &[note]);
 }
 
 #[test]
@@ -92,14 +95,17 @@ fn timestamps_without_a_year_are_shown_as_they_were_logged() {
     let second = excerpt("time-zone-b.log");
     let output = run_with_status(&["import", &first, &second, "--save", "journal.trace"], 0);
 
-    assert_has(&output, &["\nMar 01 14:00:00  n2", "why n1 had a higher term"]);
+    assert_contains_all(&output, &["\nMar 01 14:00:00  n2", "why n1 had a higher term"]);
 }
 
 #[test]
 fn a_json_array_is_rejected_with_a_command_that_converts_it() {
     let output = run_with_status(&["import", &excerpt("array.json"), "--save", "refused.trace"], 2);
 
-    assert_has(&output, &["array.json: Kvorum reads JSON with one object per line", "jq -c"]);
+    assert_contains_all(
+        &output,
+        &["array.json: Kvorum reads JSON with one object per line", "jq -c"],
+    );
 }
 
 #[test]
@@ -117,7 +123,10 @@ fn logs_over_the_total_size_limit_are_rejected() {
 #[test]
 fn a_leader_that_is_not_a_known_node_is_reported_by_name() {
     let import = ["import", &excerpt("announced-leader.log"), "--save", "announced.trace"];
-    assert_has(&run_with_status(&import, 0), &["09:00:02.300  birch has taken over from n1"]);
+    assert_contains_all(
+        &run_with_status(&import, 0),
+        &["09:00:02.300  birch has taken over from n1"],
+    );
 
     let change = &json_with_status(&import, 0)["leader_changes"][0];
     assert_eq!(change["to"], Value::Null);
@@ -129,7 +138,7 @@ fn a_log_without_timestamps_is_reported_without_times() {
     run_with_status(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
     let output = run_with_status(&["replay", "no-times.trace"], 0);
 
-    assert_has(
+    assert_contains_all(
         &output,
         &["(no timestamps available):\nn1 takes over from n2 in term 6; the time without"],
     );
@@ -140,7 +149,7 @@ fn the_time_that_a_node_spent_without_a_leader_is_reported() {
     let import = ["import", &excerpt("unreachable-voters.log"), "--save", "voters.trace"];
     let lines =
         ["10:00:00.000  n1 had no known leader for at least 10.000 s", "connection refused"];
-    assert_has(&run_with_status(&import, 0), &lines);
+    assert_contains_all(&run_with_status(&import, 0), &lines);
 
     let report = json_with_status(&import, 0);
     assert_eq!(report["knowledge"]["n1"][0]["leaderless_us"], 10_000_000);
@@ -152,7 +161,7 @@ fn a_recognized_log_without_leader_changes_does_not_suggest_patterns() {
     let output =
         run_with_status(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
 
-    assert_has(
+    assert_contains_all(
         &output,
         &["etcd logs", "don't show any leader changes", "n1: its heartbeats are late"],
     );
@@ -170,14 +179,14 @@ fn a_period_is_listed_once_when_etcd_reports_its_new_leader_in_two_lines() {
 
         // The line after the period quotes the log line that it came from.
         let (_, evidence) = report.split_once(period).unwrap();
-        assert_has(evidence.lines().next().unwrap(), &["changed leader from"]);
+        assert_contains_all(evidence.lines().next().unwrap(), &["changed leader from"]);
     }
 }
 
 /// Creates two logs in a custom format, in which `a` and `b` both win term 2. The file `table` has
 /// the patterns for them, and `wrong` is neither valid patterns nor a valid mapping.
 fn folder_with_custom_logs() -> Folder {
-    Folder::with(&[
+    Folder::with_files(&[
         ("logs/a.log", "hello\n10:00:01 a wins 2"),
         ("logs/b.log", "10:00:02 b wins 2"),
         ("logs/table", "leader {node} wins {term}"),
@@ -187,7 +196,7 @@ fn folder_with_custom_logs() -> Folder {
 
 /// Runs `kvorum` in `folder`, asserts its exit status, and returns stdout followed by stderr.
 fn run_in(folder: &Folder, arguments: &str, status: i32) -> String {
-    let (stdout, stderr) = folder.output(arguments, status);
+    let (stdout, stderr) = folder.stdout_and_stderr(arguments, status);
     format!("{stdout}{stderr}")
 }
 
@@ -197,13 +206,13 @@ fn custom_logs_are_read_with_patterns_and_checked() {
 
     // One log alone shows nothing wrong.
     let output = run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log", 0);
-    assert_has(&output, &["logs/a.log: 1 of 2 lines understood\nn1 is a\n"]);
+    assert_contains_all(&output, &["logs/a.log: 1 of 2 lines understood\nn1 is a\n"]);
 
     // Together, the logs show two leaders in one term, and so does the saved trace.
     let output =
         run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log logs/b.log", 1);
     let replayed = run_in(&folder, "replay logs/saved", 1);
-    assert_has(&replayed, &["n1 and n2 both became leader in term 2"]);
+    assert_contains_all(&replayed, &["n1 and n2 both became leader in term 2"]);
     assert!(output.ends_with(&replayed), "{output}");
 }
 
@@ -224,5 +233,5 @@ fn invalid_import_arguments_are_rejected_with_a_reason() {
     expect![""].assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
 
     // The rest of this message comes from the operating system.
-    assert_has(&error_for("logs/none.log"), &["logs/none.log: can't be read"]);
+    assert_contains_all(&error_for("logs/none.log"), &["logs/none.log: can't be read"]);
 }

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::assert_has;
+use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status, write_file};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -20,7 +20,7 @@ fn a_run_reports_the_evidence_for_each_property() {
         "linearizability: holds (2 answers)\n",
         "transfer-ends: not checked: no leadership transfer was seen\n  ",
     ];
-    assert_has(&run_with_status(&["replay", &script], 0), &lines);
+    assert_contains_all(&run_with_status(&["replay", &script], 0), &lines);
 
     for command in ["replay", "run"] {
         let judgments = &json_with_status(&[command, &script], 0)["judgments"];
@@ -43,15 +43,18 @@ fn linearizability_is_reported_as_not_checked_when_the_checker_gives_up() {
 
     // The run passes, but neither the text nor the JSON claims that the property holds.
     let line = "linearizability: not checked: the checker gave up on 1 key";
-    assert_has(&run_with_status(&["replay", &script], 0), &[line]);
-    assert_has(&run_with_status(&["run", &script], 0), &[line]);
+    assert_contains_all(&run_with_status(&["replay", &script], 0), &[line]);
+    assert_contains_all(&run_with_status(&["run", &script], 0), &[line]);
     let report = json_with_status(&["replay", &script], 0);
     assert_eq!(report["judgments"]["linearizability"]["outcome"], "not-judged");
     assert_eq!(report["verdicts"]["linearizability"], Value::Null);
 
     // An explicit expectation fails.
     let script = write_file("crowd-expects.kvorum", &format!("{text}expect linearizable"));
-    assert_has(&run_with_status(&["run", &script], 1), &["FAILED", "the checker gave up on 1 key"]);
+    assert_contains_all(
+        &run_with_status(&["run", &script], 1),
+        &["FAILED", "the checker gave up on 1 key"],
+    );
 }
 
 #[test]
@@ -63,15 +66,18 @@ fn a_search_for_a_property_that_cannot_be_checked_is_inconclusive() {
     // The store holds no elections and has no leases.
     let output = run_with_status(&search_for("election-safety"), 2);
     let no_election = "election-safety: not checked: no election was seen in the program's state";
-    assert_has(&output, &[no_election, "INCONCLUSIVE"]);
-    assert_has(&run_with_status(&search_for("lease-safety"), 2), &["lease-safety: not checked: "]);
+    assert_contains_all(&output, &[no_election, "INCONCLUSIVE"]);
+    assert_contains_all(
+        &run_with_status(&search_for("lease-safety"), 2),
+        &["lease-safety: not checked: "],
+    );
 
     let report = json_with_status(&search_for("election-safety"), 2);
     assert_eq!(report["judgments"]["election-safety"]["outcome"], "not-judged");
     assert!(report["inconclusive"]["advice"].is_string());
 
     // Without `--property`, an unchecked property doesn't fail the search.
-    assert_has(
+    assert_contains_all(
         &run_with_status(&search, 0),
         &["election-safety: not checked", "linearizability: holds ("],
     );
@@ -105,7 +111,7 @@ fn one_vote_is_not_checked_in_a_log_without_votes() {
         "one-vote: not checked: Kvorum found no vote for another node\n",
         "--patterns",
     ];
-    assert_has(&run_with_status(&import, 0), &lines);
+    assert_contains_all(&run_with_status(&import, 0), &lines);
 
     let report = json_with_status(&import, 0);
     assert_eq!(report["judgments"]["one-vote"]["outcome"], "not-judged");
@@ -124,7 +130,7 @@ fn a_fault_injection_run_is_inconclusive_if_a_requested_fault_never_occurs() {
     let with_faults = |faults| [&storm[..], &["--patience", "60000", "--faults", faults]].concat();
 
     let output = run_with_status(&with_faults("pause,drop"), 2);
-    assert_has(
+    assert_contains_all(
         &output,
         &["echo: holds (", "faults: pause 1\n", "INCONCLUSIVE: ", "never occurred: drop."],
     );
@@ -158,5 +164,5 @@ for number, line in enumerate(sys.stdin):
 
     let storm = ["run", "--on", on, "--storm", "0.01", "--workload", "echo", "--nodes", "1"];
     let output = run_with_status(&[&storm[..], &["--faults", "none"]].concat(), 2);
-    assert_has(&output, &["INCONCLUSIVE: only ", " requests were answered."]);
+    assert_contains_all(&output, &["INCONCLUSIVE: only ", " requests were answered."]);
 }

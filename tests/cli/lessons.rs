@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::folder::assert_has;
+use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status, write_file};
 
 /// The first five lines of a valid lesson.
@@ -54,7 +54,7 @@ fn an_expectation_in_a_lesson_waits_until_it_holds() {
 
     let output = run_lesson("waits", &format!("{HEADER}{steps}"), 0);
 
-    assert_has(&output, &["set a 1", "1 passed"]);
+    assert_contains_all(&output, &["set a 1", "1 passed"]);
 }
 
 #[test]

@@ -9,12 +9,12 @@ use kvorum_trace::Observation;
 use serde_json::Value;
 
 use crate::binary;
-use crate::folder::{Folder, assert_has, expect_status};
+use crate::folder::{Folder, assert_contains_all, assert_status};
 use crate::scratch::{json_with_status, run_with_status, write_file};
 
 /// Runs `kvorum replay`, asserts that it exits with `status`, and returns its stdout.
 fn replay_stdout(arguments: &[&str], status: i32) -> String {
-    expect_status(binary::run(&[&["replay"], arguments].concat()), status).0
+    assert_status(binary::run(&[&["replay"], arguments].concat()), status).0
 }
 
 /// Runs five nodes for one second. Halfway through, it kills n2 and sets `color` to `blue`.
@@ -52,7 +52,10 @@ fn a_replay_prints_the_final_state_and_the_verdicts() {
 
     let text = replay_stdout(&[&link], 0);
 
-    assert_has(&text, &["at 1.000000 s", "n2: down", "color = blue", "election-safety: holds"]);
+    assert_contains_all(
+        &text,
+        &["at 1.000000 s", "n2: down", "color = blue", "election-safety: holds"],
+    );
 }
 
 #[test]
@@ -65,7 +68,7 @@ fn a_violation_is_reported_with_the_microsecond_at_which_it_happened() {
 
     let text = replay_stdout(&[&file, "--end"], 1);
     let seconds = format!("{}.{:06}", end_us / 1_000_000, end_us % 1_000_000);
-    assert_has(&text, &[&format!("{property}: VIOLATED at {seconds} s: ")]);
+    assert_contains_all(&text, &[&format!("{property}: VIOLATED at {seconds} s: ")]);
 
     let report = json_with_status(&["replay", &file, "--end"], 1);
     assert_eq!(report["verdicts"][property]["broken_at_us"], end_us);
@@ -84,26 +87,26 @@ fn a_saved_run_can_be_run_as_a_script() {
 fn a_failing_script_can_be_linked_saved_replayed_and_exported() {
     let script = "cluster 3 seed 7\r\nwait leader\r\nset color “dark blue”\r\n\
         expect value color red on all\r\n";
-    let folder = Folder::with(&[("a.kvorum", script)]);
+    let folder = Folder::with_files(&[("a.kvorum", script)]);
 
-    let output = folder.text("run a.kvorum --link --save run.kvorum", 1);
+    let output = folder.stdout("run a.kvorum --link --save run.kvorum", 1);
     let link = output.lines().map(str::trim).find(|line| line.starts_with("http")).expect("a link");
     assert!(folder.0.path().join("run.kvorum").exists());
 
     // The link, the script, and the saved run all replay to the same value.
     for run in [link, "a.kvorum", "run.kvorum"] {
         let output = binary::run_in(folder.0.path(), &["replay", run]);
-        assert_has(&String::from_utf8_lossy(&output.stdout), &["color = dark blue"]);
+        assert_contains_all(&String::from_utf8_lossy(&output.stdout), &["color = dark blue"]);
     }
 
-    folder.text("export jepsen a.kvorum --into histories", 0);
+    folder.stdout("export jepsen a.kvorum --into histories", 0);
     assert!(folder.0.path().join("histories/color.edn").exists());
 }
 
 #[track_caller]
 fn assert_replay_is_rejected(run: &str, reason: &str) {
-    let (_, stderr) = expect_status(binary::run(&["replay", run]), 2);
-    assert_has(&stderr, &[reason]);
+    let (_, stderr) = assert_status(binary::run(&["replay", run]), 2);
+    assert_contains_all(&stderr, &[reason]);
 }
 
 #[test]
@@ -153,12 +156,12 @@ fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
     assert_eq!(report["at_us"], 9_400_000);
 
     // The run's last action sets `shape`.
-    assert_has(&replay_stdout(&[run], 0), &[warning, "shape = round"]);
+    assert_contains_all(&replay_stdout(&[run], 0), &[warning, "shape = round"]);
 
     // An export warns on stderr.
-    let (stdout, stderr) = expect_status(binary::run(&["export", "text", run]), 0);
+    let (stdout, stderr) = assert_status(binary::run(&["export", "text", run]), 0);
     assert!(!stdout.is_empty());
-    assert_has(&stderr, &[warning]);
+    assert_contains_all(&stderr, &[warning]);
 }
 
 const LEADER_KILLED: &str =
@@ -169,7 +172,7 @@ const TWO_LEADERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/t
 fn a_trace_without_violations_passes_and_shows_the_final_state() {
     let text = run_with_status(&["replay", LEADER_KILLED], 0);
 
-    assert_has(&text, &["n1: leader, term 3, 12 entries, 12 committed; color = green\n"]);
+    assert_contains_all(&text, &["n1: leader, term 3, 12 entries, 12 committed; color = green\n"]);
 }
 
 #[test]
@@ -232,9 +235,9 @@ fn a_truncated_link_to_a_trace_is_rejected_as_damaged() {
 fn a_trace_can_be_exported_in_formats_that_show_one_run() {
     let export = |format: &str| run_with_status(&["export", format, LEADER_KILLED], 0);
 
-    assert_has(&export("text"), &["Saved: `color = green`."]);
-    assert_has(&export("storyboard"), &["n2 is killed"]);
-    assert_has(&export("stage"), &["green"]);
+    assert_contains_all(&export("text"), &["Saved: `color = green`."]);
+    assert_contains_all(&export("storyboard"), &["n2 is killed"]);
+    assert_contains_all(&export("stage"), &["green"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use expect_test::expect;
 
 use crate::binary;
-use crate::folder::{assert_has, expect_status};
+use crate::folder::{assert_contains_all, assert_status};
 use crate::scratch::{isolated_command, run_isolated, run_with_status, write_file};
 
 #[test]
@@ -21,7 +21,7 @@ fn each_choice_of_faults_leads_to_a_different_search() {
 fn a_search_on_real_processes_rejects_the_ask_fault() {
     let mut search = isolated_command(&["swarm", "--on", "true", "--faults", "ask"]);
 
-    let (_, stderr) = expect_status(binary::output_of(&mut search), 2);
+    let (_, stderr) = assert_status(binary::output_of(&mut search), 2);
 
     expect![""].assert_eq(&stderr);
 }
@@ -70,15 +70,15 @@ fn a_search_and_its_link_both_point_to_the_line_that_casts_a_second_vote() {
 
     let output =
         run_with_status(&["swarm", "--program", &program, "--seeds", "0..40", "--link"], 1);
-    assert_has(&output, &diagnosis);
-    assert_has(&output, &["because   82:  let voteGranted = "]);
+    assert_contains_all(&output, &diagnosis);
+    assert_contains_all(&output, &["because   82:  let voteGranted = "]);
 
     // The command for repeating the search quotes the path, which has a space in it.
-    assert_has(&output, &[&format!("--program '{program}'")]);
+    assert_contains_all(&output, &[&format!("--program '{program}'")]);
 
     // The link can be replayed and exported without the program's file.
     let link = output.lines().find(|line| line.starts_with("http://")).expect("a link");
-    assert_has(&run_with_status(&["replay", link], 1), &diagnosis);
+    assert_contains_all(&run_with_status(&["replay", link], 1), &diagnosis);
     run_with_status(&["export", "csv", link], 0);
 }
 

@@ -12,11 +12,11 @@ const PAUSED: &str = "?seed=5&mode=code&paused";
 
 /// A program that evades the engine's limits, because a built-in iterates forever without running
 /// any bytecode.
-pub(crate) const HANGS: &str =
+pub(crate) const HANGING_PROGRAM: &str =
     "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
 
 /// Asserts that nothing overlaps or is cut off on a laptop, a small screen and a phone.
-pub(crate) async fn fits(page: &Page) -> Outcome {
+pub(crate) async fn assert_fits_all_screens(page: &Page) -> Outcome {
     for (width, height) in [(390, 844), (1280, 720), (1440, 900)] {
         page.resize(width, height).await?;
         let four_frames = "[1, 2, 3, 4].reduce(it => it.then(() => new \
@@ -58,8 +58,8 @@ async fn deleting_the_vote_rule_allows_two_leaders_and_undoing_it_fixes_the_run(
             page.wait_for_report("paper §5.2").await?;
             page.wait_for_report("These facts contradict each other").await?;
             page.wait_for_marked_line("wrong", "this.votedFor = from").await?;
-            fits(page).await?;
-            Axe::new().judge_both(page, "a counterexample of a program").await?;
+            assert_fits_all_screens(page).await?;
+            Axe::new().assert_no_violations(page, "a counterexample of a program").await?;
 
             // Undo the edit. The run is replayed up to the same time, and now it passes.
             let time = page.text_of("timer", "Cluster time").await?;
@@ -125,7 +125,7 @@ async fn a_shared_program_needs_consent_to_run_but_an_autosaved_one_does_not() -
                 "author is listed as “<b>Ada</b>”",
             )
             .await?;
-            Axe::new().judge_both(page, "the question before a program runs").await?;
+            Axe::new().assert_no_violations(page, "the question before a program runs").await?;
             page.click("button", "Don't run it").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.000 s").await?;
 
@@ -226,7 +226,7 @@ async fn the_editor_works_on_a_projector_and_is_read_only_on_a_phone() -> Outcom
             // Stepping marks the line that ran.
             page.press_keys(".").await?;
             page.wait_for_marked_line("ran", "node.send(").await?;
-            fits(page).await?;
+            assert_fits_all_screens(page).await?;
 
             // Outside the editor, P would leave projector mode and A would add a node.
             page.go_to_line(1).await?;
@@ -289,7 +289,7 @@ async fn the_app_recovers_from_a_step_that_hangs_despite_the_engines_limits() ->
 
     Window::LAPTOP
         .open("?seed=5&mode=code&speed=1000", async |page| {
-            for program in [HANGS, COPIES_HUGE_STRINGS] {
+            for program in [HANGING_PROGRAM, COPIES_HUGE_STRINGS] {
                 page.paste_program(program).await?;
                 page.wait_for_report("a step of the program does not end").await?;
 

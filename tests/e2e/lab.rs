@@ -9,7 +9,7 @@ use test_server::Client;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-use crate::code::fits;
+use crate::code::assert_fits_all_screens;
 use crate::looks::axe::Axe;
 
 const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum");
@@ -143,8 +143,8 @@ async fn a_search_finds_a_double_vote_in_a_lab_and_shows_it_in_the_source() -> O
             let requests = page.run_js(requests).await?.to_string();
             assert!(!requests.contains("/code-e"), "it needs no engine or editor: {requests}");
 
-            Axe::new().judge_both(page, "a lab with a wrong step").await?;
-            fits(page).await
+            Axe::new().assert_no_violations(page, "a lab with a wrong step").await?;
+            assert_fits_all_screens(page).await
         })
         .await
 }

@@ -1,6 +1,6 @@
 //! Tests the linearizability checker on histories in which many requests overlap.
 
-use crate::folder::assert_has;
+use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status};
 
 const CORRECT_RAFT: &str =
@@ -23,7 +23,7 @@ fn the_checker_reaches_a_verdict_with_many_clients_on_one_key() {
 fn the_checker_gives_up_on_no_run_of_a_correct_program() {
     let output = run_with_status(&["test", CORRECT_RAFT, "--seed", "1", "--runs", "100"], 0);
 
-    assert_has(&output, &["linearizability: holds ("]);
+    assert_contains_all(&output, &["linearizability: holds ("]);
     assert!(!output.contains("too many requests overlapped"), "{output}");
 }
 

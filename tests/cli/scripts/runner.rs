@@ -9,7 +9,7 @@ use kvorum_sim::cluster::Server;
 use serde_json::Value;
 
 use crate::binary;
-use crate::folder::{assert_has, expect_status};
+use crate::folder::{assert_contains_all, assert_status};
 use crate::scratch::{run_with_status, write_file};
 
 #[test]
@@ -177,9 +177,12 @@ fn run_exits_with_0_when_the_expectations_hold() {
 fn run_exits_with_1_and_names_the_line_when_an_expectation_fails() {
     let script = write_file("expects-term-99.kvorum", "cluster 3\nwait leader\nexpect term 99\n");
 
-    let (stdout, _) = expect_status(binary::run(&["run", &script]), 1);
+    let (stdout, _) = assert_status(binary::run(&["run", &script]), 1);
 
-    assert_has(&stdout, &["line 3: not as expected: the highest term should be 99, not 1"]);
+    assert_contains_all(
+        &stdout,
+        &["line 3: not as expected: the highest term should be 99, not 1"],
+    );
 }
 
 /// Traces an election, a write, and the death of n1. Returns the runner and the trace's JSON lines.

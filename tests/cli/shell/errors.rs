@@ -5,11 +5,11 @@ use std::net::TcpListener;
 use expect_test::expect;
 
 use super::{APP, SCRIPT};
-use crate::folder::{Folder, assert_has, expect_status};
+use crate::folder::{Folder, assert_contains_all, assert_status};
 
 /// Runs a command that can't succeed, checks the form of its error, and returns the error.
 fn error_of(folder: &Folder, arguments: &str) -> String {
-    let (_, error) = folder.output(arguments, 2);
+    let (_, error) = folder.stdout_and_stderr(arguments, 2);
     assert!(error.starts_with("error: "), "{arguments}: {error}");
     assert_eq!(error.matches("error: ").count(), 1, "{arguments}: {error}");
     error
@@ -24,7 +24,7 @@ fn busy_port() -> (TcpListener, u16) {
 
 #[test]
 fn every_command_reports_a_missing_file_in_the_same_way() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let (_listener, port) = busy_port();
     let load = format!("load 127.0.0.1:{port}");
 
@@ -50,7 +50,7 @@ fn every_command_reports_a_missing_file_in_the_same_way() {
 
 #[test]
 fn the_advice_for_a_busy_port_keeps_every_other_argument() {
-    let folder = Folder::with(&[APP, ("story", SCRIPT)]);
+    let folder = Folder::with_files(&[APP, ("story", SCRIPT)]);
     let (_listener, port) = busy_port();
 
     for template in [
@@ -65,7 +65,7 @@ fn the_advice_for_a_busy_port_keeps_every_other_argument() {
         "nodes --data cluster --port PORT --page . -- cat --port 7",
     ] {
         let mut command = folder.command(&template.replace("PORT", &port.to_string()));
-        let (_, error) = expect_status(command.env("ETCD", "./etcd").output().unwrap(), 2);
+        let (_, error) = assert_status(command.env("ETCD", "./etcd").output().unwrap(), 2);
 
         // The error ends with the same command on another port.
         assert!(error.trim_end().ends_with(&template.replace("PORT", "8090")), "{error}");
@@ -74,19 +74,19 @@ fn the_advice_for_a_busy_port_keeps_every_other_argument() {
 
 #[test]
 fn the_advice_for_a_busy_port_does_not_reveal_a_password() {
-    let folder = Folder::with(&[APP]);
+    let folder = Folder::with_files(&[APP]);
     let (_listener, port) = busy_port();
 
     for login in ["--user root:secret", "--user=root:secret"] {
         let command = format!("etcd --endpoints 127.0.0.1:{port} {login} --port={port} --page .");
         let error = error_of(&folder, &command);
-        assert_has(&error, &["--user root:PASSWORD --port 8090"]);
+        assert_contains_all(&error, &["--user root:PASSWORD --port 8090"]);
         assert!(!error.contains("secret"), "{error}");
     }
 }
 
 fn folder_with_user_files() -> Folder {
-    Folder::with(&[("notes.txt", "notes"), ("s.kvorum", SCRIPT), ("shop/lock", "")])
+    Folder::with_files(&[("notes.txt", "notes"), ("s.kvorum", SCRIPT), ("shop/lock", "")])
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn a_file_given_as_the_data_folder_gets_an_example_of_a_folder() {
     let folder = folder_with_user_files();
 
     for arguments in ["--data notes.txt", "class --data notes.txt", "nodes cat --data notes.txt"] {
-        assert_has(&error_of(&folder, arguments), &["`--data my-store`"]);
+        assert_contains_all(&error_of(&folder, arguments), &["`--data my-store`"]);
     }
 }
 
@@ -155,12 +155,12 @@ fn an_option_before_its_command_gets_a_correction() {
 fn a_misspelled_command_gets_the_closest_match() {
     let error = error_of(&folder_with_user_files(), "swram");
 
-    assert_has(&error, &["'swarm'"]);
+    assert_contains_all(&error, &["'swarm'"]);
 }
 
 #[test]
 fn a_flag_without_its_file_name_does_not_take_the_next_word() {
-    let folder = Folder::with(&[("raft.js", "({})")]);
+    let folder = Folder::with_files(&[("raft.js", "({})")]);
 
     for arguments in [
         "test raft.js --junit",
@@ -171,7 +171,7 @@ fn a_flag_without_its_file_name_does_not_take_the_next_word() {
         #[cfg(unix)]
         "test --save sh node.sh",
     ] {
-        assert_has(&error_of(&folder, arguments), &["needs a file name"]);
-        assert_eq!(folder.names(), ["raft.js"]);
+        assert_contains_all(&error_of(&folder, arguments), &["needs a file name"]);
+        assert_eq!(folder.file_names(), ["raft.js"]);
     }
 }

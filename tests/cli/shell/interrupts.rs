@@ -10,7 +10,7 @@ use kvorum_process::system::platform::send_interrupt;
 use test_server::{Client, Response, Server};
 
 use super::{APP, DUMP, SCRIPT, SUBMISSIONS, start_store};
-use crate::folder::{Folder, assert_has, expect_status};
+use crate::folder::{Folder, assert_contains_all, assert_status};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const MAX_POLLS: usize = 6_000;
@@ -50,7 +50,7 @@ fn interrupt_after(mut process: Child, text: &str, status: i32) -> String {
 
     send_interrupt(process.id()).expect("a running command");
     let rest: String = lines.map(|line| line.expect("text") + "\n").collect();
-    let (_, errors) = expect_status(process.wait_with_output().expect("an exit status"), status);
+    let (_, errors) = assert_status(process.wait_with_output().expect("an exit status"), status);
     rest + &errors
 }
 
@@ -78,7 +78,7 @@ fn is_ready_for_ctrl_c(process: &Child) -> bool {
 
 #[test]
 fn a_store_finishes_its_open_requests_after_ctrl_c() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let (server, address) = start_store(&folder);
 
     assert_finishes_open_write(&folder, server, &address);
@@ -86,7 +86,7 @@ fn a_store_finishes_its_open_requests_after_ctrl_c() {
 
 #[test]
 fn a_class_server_finishes_its_open_requests_after_ctrl_c() {
-    let folder = Folder::with(&[APP]);
+    let folder = Folder::with_files(&[APP]);
     let arguments = "class --data store --listen 127.0.0.1:0 --no-open --with-parent --page .";
     let mut server = Server::start(&mut folder.command(arguments));
     let address = server
@@ -104,14 +104,14 @@ fn assert_finishes_open_write(folder: &Folder, mut server: Server, address: &str
     request.write_all(DUMP.as_bytes()).expect("an open connection");
 
     let response = Response::read_from(&mut BufReader::new(request)).expect("a response");
-    assert_has(&response.into_text(), &["success"]);
+    assert_contains_all(&response.into_text(), &["success"]);
     assert_eq!(server.child.wait().expect("an exit status").code(), Some(0));
-    assert_eq!(folder.text("dump store", 0), DUMP);
+    assert_eq!(folder.stdout("dump store", 0), DUMP);
 }
 
 #[test]
 fn a_second_ctrl_c_stops_a_store_immediately() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let (mut server, address) = start_store(&folder);
     // This unfinished request keeps the store running after the first Ctrl-C.
     let _request = begin_write(&address);
@@ -126,86 +126,95 @@ fn a_second_ctrl_c_stops_a_store_immediately() {
 
 #[test]
 fn an_interrupted_swarm_saves_its_run_and_says_which_seeds_remain() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let swarm = spawn(&folder, "swarm --seeds 0..50000 --save saved");
     wait_until(|| is_ready_for_ctrl_c(&swarm));
 
     send_interrupt(swarm.id()).unwrap();
-    let (report, _) = expect_status(swarm.wait_with_output().unwrap(), 2);
+    let (report, _) = assert_status(swarm.wait_with_output().unwrap(), 2);
 
     let summary = report.lines().find(|line| line.ends_with("0 findings")).expect(&report);
     let runs = summary.split(' ').next().unwrap().replace(',', "");
-    assert_has(&report, &["INCONCLUSIVE", &format!("`--seeds {runs}..50000`")]);
-    folder.text("replay saved", 0);
+    assert_contains_all(&report, &["INCONCLUSIVE", &format!("`--seeds {runs}..50000`")]);
+    folder.stdout("replay saved", 0);
 }
 
 #[test]
 fn an_interrupted_load_reports_exactly_how_many_keys_it_stored() {
     let dump: String = (0..30_000).map(|key| format!("{{\"key\":{key},\"value\":1}}\n")).collect();
-    let folder = Folder::with(&[("data", &dump)]);
+    let folder = Folder::with_files(&[("data", &dump)]);
     let (_server, address) = start_store(&folder);
     let load = spawn(&folder, &format!("load {address} data"));
     let mut client = Client::from_url(&address);
     wait_until(|| client.fetch_status("GET /get?key=0") == 200);
 
     send_interrupt(load.id()).unwrap();
-    let (_, error) = expect_status(load.wait_with_output().unwrap(), 2);
+    let (_, error) = assert_status(load.wait_with_output().unwrap(), 2);
 
     let stored = client.fetch_ok("GET /dump", "").lines().count();
-    assert_has(&error.replace(',', ""), &[&format!("interrupted after {stored} of 30000 keys")]);
+    assert_contains_all(
+        &error.replace(',', ""),
+        &[&format!("interrupted after {stored} of 30000 keys")],
+    );
 }
 
 #[test]
 fn an_interrupted_run_stops_within_a_script_and_counts_the_finished_ones() {
     let endless = format!("cluster 9\n{}", "wait 3600s\n".repeat(100));
     let failing = "cluster 3\nkill n9\n";
-    let folder = Folder::with(&[("good", SCRIPT), ("bad", failing), ("endless", &endless)]);
+    let folder = Folder::with_files(&[("good", SCRIPT), ("bad", failing), ("endless", &endless)]);
 
     let report = interrupt_after(spawn(&folder, "run good endless good"), "ok: ended", 2);
-    assert_has(&report, &["Interrupted during endless (script 2 of 3): 1 passed, 0 failed"]);
+    assert_contains_all(
+        &report,
+        &["Interrupted during endless (script 2 of 3): 1 passed, 0 failed"],
+    );
 
     // An earlier failure decides the exit status.
     let report = interrupt_after(spawn(&folder, "run bad endless"), "FAILED", 1);
-    assert_has(&report, &["Interrupted during endless (script 2 of 2): 0 passed, 1 failed"]);
+    assert_contains_all(
+        &report,
+        &["Interrupted during endless (script 2 of 2): 0 passed, 1 failed"],
+    );
 }
 
 #[test]
 fn an_interrupted_run_on_processes_saves_a_replayable_recording() {
-    let folder = Folder::with(&[IDLE_NODE, ("slow", "cluster 2\nwait 600s\n")]);
+    let folder = Folder::with_files(&[IDLE_NODE, ("slow", "cluster 2\nwait 600s\n")]);
     let mut command = folder.command("run slow --save saved --on");
     command.arg("sh node.sh").stdout(Stdio::piped()).stderr(Stdio::piped());
 
     let report = interrupt_after(command.spawn().unwrap(), "> wait", 2);
 
-    assert_has(&report, &["Interrupted during slow (script 1 of 1): 0 passed, 0 failed"]);
-    folder.text("replay saved", 0);
+    assert_contains_all(&report, &["Interrupted during slow (script 1 of 1): 0 passed, 0 failed"]);
+    folder.stdout("replay saved", 0);
 }
 
 #[test]
 fn an_interrupted_fault_injection_run_is_inconclusive() {
-    let folder = Folder::with(&[IDLE_NODE]);
+    let folder = Folder::with_files(&[IDLE_NODE]);
     let mut command = folder.command("run --storm 600s --on");
     command.arg("sh node.sh").stdout(Stdio::piped()).stderr(Stdio::piped());
 
     let report = interrupt_after(command.spawn().unwrap(), "injecting faults", 2);
 
-    assert_has(&report, &["INCONCLUSIVE"]);
+    assert_contains_all(&report, &["INCONCLUSIVE"]);
 }
 
 #[test]
 fn interrupting_nodes_stops_its_processes_and_reports_an_inconclusive_result() {
-    let folder = Folder::with(&[APP, IDLE_NODE]);
+    let folder = Folder::with_files(&[APP, IDLE_NODE]);
     let arguments = "nodes --storm 600s --port 0 --no-open --with-parent --page . sh node.sh";
 
     let report = interrupt_after(spawn(&folder, arguments), "injecting faults", 0);
 
-    assert_has(&report, &["INCONCLUSIVE", "Stopped all processes."]);
+    assert_contains_all(&report, &["INCONCLUSIVE", "Stopped all processes."]);
     assert!(!report.contains("still running"), "{report}");
 }
 
 #[test]
 fn interrupted_grading_reports_its_progress_and_writes_no_grades() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let mut command = folder.command("grade /dev/stdin --csv --output grades.csv");
     let mut grade = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     wait_until(|| is_ready_for_ctrl_c(&grade));
@@ -213,8 +222,11 @@ fn interrupted_grading_reports_its_progress_and_writes_no_grades() {
     // Holding back the submissions ensures that grading can't finish before Ctrl-C.
     send_interrupt(grade.id()).unwrap();
     grade.stdin.take().unwrap().write_all(SUBMISSIONS.1.as_bytes()).unwrap();
-    let (_, error) = expect_status(grade.wait_with_output().unwrap(), 2);
+    let (_, error) = assert_status(grade.wait_with_output().unwrap(), 2);
 
-    assert_has(&error, &["Grading was interrupted after 0 of ", "No grades were written."]);
-    assert_eq!(folder.names(), Vec::<String>::new());
+    assert_contains_all(
+        &error,
+        &["Grading was interrupted after 0 of ", "No grades were written."],
+    );
+    assert_eq!(folder.file_names(), Vec::<String>::new());
 }

@@ -5,7 +5,7 @@ use std::fs;
 use expect_test::expect;
 
 use super::{DUMP, SCRIPT, SUBMISSIONS, start_store};
-use crate::folder::{Folder, assert_has};
+use crate::folder::{Folder, assert_contains_all};
 
 const LINKS: &str = include_str!("../platforms/week-3/first-try.txt");
 
@@ -26,12 +26,12 @@ const COMMANDS_WITH_OUTPUT: [(&str, i32); 10] = [
 #[test]
 fn the_output_file_gets_exactly_what_would_have_been_printed() {
     for (command, status) in COMMANDS_WITH_OUTPUT {
-        let folder = Folder::with(&[("story", SCRIPT), SUBMISSIONS]);
-        let printed = folder.text(&format!("{command} -o -"), status);
+        let folder = Folder::with_files(&[("story", SCRIPT), SUBMISSIONS]);
+        let printed = folder.stdout(&format!("{command} -o -"), status);
         assert!(!printed.is_empty(), "{command}");
 
         for option in ["--output result", "--output=result", "-o result"] {
-            assert_eq!(folder.text(&format!("{command} {option}"), status), "");
+            assert_eq!(folder.stdout(&format!("{command} {option}"), status), "");
             assert_eq!(folder.read("result"), printed, "{command}");
         }
     }
@@ -44,11 +44,11 @@ fn earlier_output_is_replaced_when_the_input_has_changed() {
     let exports = formats.map(|format| format!("export {format}"));
 
     for command in exports.iter().map(String::as_str).chain(["dump", "trace"]) {
-        let folder = Folder::with(&[("story", SCRIPT), ("other", other)]);
-        folder.text(&format!("{command} story -o result"), 0);
+        let folder = Folder::with_files(&[("story", SCRIPT), ("other", other)]);
+        folder.stdout(&format!("{command} story -o result"), 0);
 
-        folder.text(&format!("{command} other -o result"), 0);
-        assert_eq!(folder.read("result"), folder.text(&format!("{command} other"), 0));
+        folder.stdout(&format!("{command} other -o result"), 0);
+        assert_eq!(folder.read("result"), folder.stdout(&format!("{command} other"), 0));
     }
 }
 
@@ -61,20 +61,20 @@ fn an_unrelated_file_is_kept_even_if_it_has_the_same_format() {
         ("practice --seed 7 --count 2", "# Lecture notes\n"),
         ("completions bash", "export EDITOR=vi\n"),
     ] {
-        let folder = Folder::with(&[("story", SCRIPT), SUBMISSIONS, ("mine", contents)]);
+        let folder = Folder::with_files(&[("story", SCRIPT), SUBMISSIONS, ("mine", contents)]);
 
-        let (_, error) = folder.output(&format!("{command} -o mine"), 2);
-        assert_has(&error, &["mine won't be overwritten"]);
+        let (_, error) = folder.stdout_and_stderr(&format!("{command} -o mine"), 2);
+        assert_contains_all(&error, &["mine won't be overwritten"]);
         assert_eq!(folder.read("mine"), contents);
     }
 }
 
 #[test]
 fn a_backup_survives_a_failed_or_empty_dump() {
-    let folder = Folder::with(&[("backup", DUMP), ("store/lock", "")]);
+    let folder = Folder::with_files(&[("backup", DUMP), ("store/lock", "")]);
 
     for source in ["missing", "store"] {
-        folder.output(&format!("dump {source} -o backup"), 2);
+        folder.stdout_and_stderr(&format!("dump {source} -o backup"), 2);
         assert_eq!(folder.read("backup"), DUMP);
     }
 }
@@ -85,28 +85,29 @@ fn a_backup_survives_an_incomplete_salvage() {
 
     // Changing one character damages a record in the journal.
     let damaged = journal.replace('❤', "❥");
-    let folder = Folder::with(&[
+    let folder = Folder::with_files(&[
         ("backup", DUMP),
         ("intact/run.journal", journal),
         ("damaged/run.journal", &damaged),
     ]);
 
     // A partial dump can't replace the backup...
-    folder.output("dump --salvage damaged -o backup", 2);
+    folder.stdout_and_stderr("dump --salvage damaged -o backup", 2);
     assert_eq!(folder.read("backup"), DUMP);
 
     // ...but it can go to a new file.
-    folder.output("dump --salvage damaged -o salvaged", 1);
-    assert_has(&folder.read("salvaged"), &["\"key\""]);
+    folder.stdout_and_stderr("dump --salvage damaged -o salvaged", 1);
+    assert_contains_all(&folder.read("salvaged"), &["\"key\""]);
 
     // A complete dump does replace the backup.
-    folder.output("dump --salvage intact -o backup", 0);
-    assert_has(&folder.read("backup"), &["❤"]);
+    folder.stdout_and_stderr("dump --salvage intact -o backup", 0);
+    assert_contains_all(&folder.read("backup"), &["❤"]);
 }
 
 #[test]
 fn dump_warns_when_the_journal_is_missing() {
-    let (dump, warning) = Folder::with(&[("store/lock", "")]).output("dump store", 0);
+    let (dump, warning) =
+        Folder::with_files(&[("store/lock", "")]).stdout_and_stderr("dump store", 0);
 
     assert_eq!(dump, "");
     expect![""].assert_eq(&warning);
@@ -114,8 +115,8 @@ fn dump_warns_when_the_journal_is_missing() {
 
 #[test]
 fn output_never_takes_the_place_of_a_journal_or_lock() {
-    let folder = Folder::with(&[("story", SCRIPT), ("store/lock", "")]);
-    let error_for = |arguments: &str| folder.output(arguments, 2).1;
+    let folder = Folder::with_files(&[("story", SCRIPT), ("store/lock", "")]);
+    let error_for = |arguments: &str| folder.stdout_and_stderr(arguments, 2).1;
 
     expect![""].assert_eq(&error_for("dump story -o store/lock"));
     expect![""].assert_eq(&error_for("dump story -o store/run.journal"));
@@ -125,7 +126,7 @@ fn output_never_takes_the_place_of_a_journal_or_lock() {
     assert!(!folder.0.path().join("store/run.journal").exists());
 
     // Other names in the store's folder are allowed.
-    folder.text("dump story -o store/backup", 0);
+    folder.stdout("dump story -o store/backup", 0);
     assert_eq!(folder.read("store/backup"), DUMP);
 }
 
@@ -134,11 +135,12 @@ fn grades_never_replace_the_responses_to_a_form() {
     let link = LINKS.lines().next().unwrap();
     for question in ["Section", "\"Section\n(A or B)\""] {
         let form = format!("Time,Email,Name,{question},Link\n9:00,ada@example.org,Ada,A,{link}\n");
-        let folder = Folder::with(&[("class/a.csv", &form), ("class/b.csv", &form)]);
+        let folder = Folder::with_files(&[("class/a.csv", &form), ("class/b.csv", &form)]);
 
         for source in ["class", "class/a.csv"] {
-            let (_, error) = folder.output(&format!("grade --csv {source} -o class/b.csv"), 2);
-            assert_has(&error, &["won't be overwritten"]);
+            let (_, error) =
+                folder.stdout_and_stderr(&format!("grade --csv {source} -o class/b.csv"), 2);
+            assert_contains_all(&error, &["won't be overwritten"]);
             assert_eq!(folder.read("class/b.csv"), form);
         }
     }
@@ -147,23 +149,23 @@ fn grades_never_replace_the_responses_to_a_form() {
 #[test]
 fn grades_are_replaced_after_a_roster_adds_columns() {
     let roster = include_str!("../platforms/week-3/canvas-gradebook.csv");
-    let folder = Folder::with(&[("ada.txt", LINKS), ("roster.csv", roster)]);
+    let folder = Folder::with_files(&[("ada.txt", LINKS), ("roster.csv", roster)]);
 
-    folder.text("grade --csv ada.txt -o grades.csv", 0);
-    folder.text("grade --csv ada.txt roster.csv -o grades.csv", 1);
+    folder.stdout("grade --csv ada.txt -o grades.csv", 0);
+    folder.stdout("grade --csv ada.txt roster.csv -o grades.csv", 1);
 
-    assert_has(&folder.read("grades.csv"), &["SIS User ID"]);
+    assert_contains_all(&folder.read("grades.csv"), &["SIS User ID"]);
 }
 
 #[test]
 fn regrading_a_folder_ignores_the_previous_results_in_it() {
     for format in ["--students", "--csv", "--json"] {
-        let folder = Folder::with(&[("class/ada.txt", LINKS)]);
-        let expected = folder.text(&format!("grade {format} class"), 0);
+        let folder = Folder::with_files(&[("class/ada.txt", LINKS)]);
+        let expected = folder.stdout(&format!("grade {format} class"), 0);
 
         // The second run finds the output of the first in the folder.
         for _ in 0..2 {
-            folder.text(&format!("grade {format} class -o ./class/grades.txt"), 0);
+            folder.stdout(&format!("grade {format} class -o ./class/grades.txt"), 0);
             assert_eq!(folder.read("class/grades.txt"), expected, "{format}");
         }
     }
@@ -171,43 +173,43 @@ fn regrading_a_folder_ignores_the_previous_results_in_it() {
 
 #[test]
 fn a_store_dumps_nothing_at_first_and_then_keeps_non_ascii_text() {
-    let folder = Folder::with(&[("data", DUMP)]);
+    let folder = Folder::with_files(&[("data", DUMP)]);
     let (_server, address) = start_store(&folder);
 
     // The store is empty, whether it is read from its folder or over HTTP.
     for source in ["store", &address] {
-        assert_eq!(folder.text(&format!("dump {source}"), 0), "");
+        assert_eq!(folder.stdout(&format!("dump {source}"), 0), "");
     }
 
-    let (_, warnings) = folder.output(&format!("load {address} data"), 0);
+    let (_, warnings) = folder.stdout_and_stderr(&format!("load {address} data"), 0);
     assert_eq!(warnings, "");
 
     // A file always gets UTF-8, but on Windows, standard output is escaped to ASCII.
     for (number, source) in ["store", "--salvage store", &address].iter().enumerate() {
-        folder.text(&format!("dump {source} --output backup-{number}"), 0);
+        folder.stdout(&format!("dump {source} --output backup-{number}"), 0);
         assert_eq!(folder.read(&format!("backup-{number}")), DUMP);
-        assert_eq!(folder.text(&format!("dump {source}"), 0).is_ascii(), cfg!(windows));
+        assert_eq!(folder.stdout(&format!("dump {source}"), 0).is_ascii(), cfg!(windows));
     }
 }
 
 #[test]
 fn load_warns_about_a_dump_that_powershell_garbled() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let (_server, address) = start_store(&folder);
     let load_utf16 = |city| {
         let text = format!("\u{feff}{}", DUMP.replace("Zürich", city));
         let bytes: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         fs::write(folder.0.path().join("data"), bytes).unwrap();
-        folder.output(&format!("load {address} data"), 0).1
+        folder.stdout_and_stderr(&format!("load {address} data"), 0).1
     };
 
     // This is how UTF-8 looks after being decoded as code page 437 or 1252.
     for garbled in ["Z├╝rich", "ZÃ¼rich"] {
-        assert_has(&load_utf16(garbled), &["PowerShell", garbled, "Zürich", "--output"]);
+        assert_contains_all(&load_utf16(garbled), &["PowerShell", garbled, "Zürich", "--output"]);
     }
 
     // A JSON escape survives any code page.
     assert_eq!(load_utf16(r"Z\u00fcrich"), "");
-    folder.text("dump store -o backup", 0);
+    folder.stdout("dump store -o backup", 0);
     assert_eq!(folder.read("backup"), DUMP);
 }

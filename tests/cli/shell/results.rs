@@ -4,7 +4,7 @@ use std::io;
 use std::process::Stdio;
 
 use super::{SCRIPT, SUBMISSIONS};
-use crate::folder::{Folder, assert_has};
+use crate::folder::{Folder, assert_contains_all};
 
 /// Violates leader completeness by electing n3, which lacks a committed entry.
 const LOST_ENTRY: &str = "logs 1 / 1 / -
@@ -34,7 +34,7 @@ fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
         ("run missing", 2),
         ("grade class.csv", 1),
     ] {
-        let folder = Folder::with(&[
+        let folder = Folder::with_files(&[
             ("passing", SCRIPT),
             ("failing", &failing),
             ("throws.js", "({ start() { throw new Error('oops'); } })"),
@@ -46,7 +46,7 @@ fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
 
         assert_eq!(command.status().unwrap().code(), Some(status), "{arguments}");
         if arguments.contains("--save") {
-            assert_has(&folder.read("saved"), &["# Kvorum recording"]);
+            assert_contains_all(&folder.read("saved"), &["# Kvorum recording"]);
         }
     }
 }
@@ -57,7 +57,7 @@ fn a_closed_pipe_changes_neither_the_status_nor_the_trace_of_real_processes() {
     let echo = include_str!("../../../content/programs/nodes/echo.py");
 
     for (script, status) in [("cluster 1\nwait 1ms", 0), ("cluster 1\nkill n9", 1)] {
-        let folder = Folder::with(&[("echo.py", echo), ("story", script)]);
+        let folder = Folder::with_files(&[("echo.py", echo), ("story", script)]);
         let mut command = folder.command("run story --save saved --patience 60000 --on");
         command.arg("python3 -S echo.py").stdout(closed_pipe()).stderr(closed_pipe());
 
@@ -69,20 +69,23 @@ fn a_closed_pipe_changes_neither_the_status_nor_the_trace_of_real_processes() {
 #[cfg(target_os = "linux")]
 #[test]
 fn output_lost_to_a_full_disk_is_an_error_but_the_run_is_still_saved() {
-    let folder = Folder::with(&[("story", SCRIPT)]);
+    let folder = Folder::with_files(&[("story", SCRIPT)]);
     let full_disk = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let output = folder.command("run story --save saved").stdout(full_disk).output().unwrap();
 
-    let (_, error) = crate::folder::expect_status(output, 2);
+    let (_, error) = crate::folder::assert_status(output, 2);
     assert!(error.starts_with("error: Couldn't write the output"), "{error}");
-    assert_has(&folder.read("saved"), &["Zürich"]);
+    assert_contains_all(&folder.read("saved"), &["Zürich"]);
 }
 
 #[test]
 fn run_reports_violations_but_only_expectations_decide_its_status() {
     for (ending, status) in [("", 0), ("cluster 3\nwait leader", 0), ("expect holds", 1)] {
-        let folder = Folder::with(&[("story", &format!("{LOST_ENTRY}{ending}"))]);
-        assert_has(&folder.text("run story", status), &["violation at ", "leader-completeness: "]);
+        let folder = Folder::with_files(&[("story", &format!("{LOST_ENTRY}{ending}"))]);
+        assert_contains_all(
+            &folder.stdout("run story", status),
+            &["violation at ", "leader-completeness: "],
+        );
 
         let report = folder.json("run story", status);
         assert_eq!(report["violations"][0]["property"], "leader-completeness");
@@ -91,7 +94,7 @@ fn run_reports_violations_but_only_expectations_decide_its_status() {
 
 #[test]
 fn run_mentions_no_violation_if_there_is_none() {
-    let report = Folder::with(&[("story", SCRIPT)]).text("run story", 0);
+    let report = Folder::with_files(&[("story", SCRIPT)]).stdout("run story", 0);
 
     assert!(!report.contains("violation"), "{report}");
 }

@@ -1,6 +1,6 @@
 //! The environment of the etcd members that Kvorum starts.
 
-use super::{Folder, expect_status};
+use super::{Folder, assert_status};
 
 /// Stands in for etcd: it saves its environment to `$REPORT` and exits, which ends the test.
 const ETCD: &str = r#"#!/bin/sh
@@ -9,14 +9,14 @@ if [ "$1" = --version ]; then echo "etcd Version: 3.5.0"; else env > "$REPORT"; 
 
 #[test]
 fn members_do_not_inherit_the_users_etcd_variables() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     folder.add_executable("etcd", ETCD);
 
     let mut command = folder.command("test etcd --nodes 1 --faults none");
     command.env("ETCD", folder.0.path().join("etcd")).env("REPORT", folder.0.path().join("env"));
     command.env("ETCD_CONFIG_FILE", "production.yml").env("ETCD_WAL_DIR", "production");
 
-    expect_status(command.output().expect("it starts"), 1);
+    assert_status(command.output().expect("it starts"), 1);
 
     // The only `ETCD_` variable is the one that Kvorum sets itself.
     let environment = folder.read("env");

@@ -3,7 +3,7 @@
 use roxmltree::{Document, Node};
 use test_server::{Client, Server};
 
-use super::{Folder, ROOT, assert_has, votes_twice};
+use super::{Folder, ROOT, assert_contains_all, votes_twice};
 
 fn elements<'a>(xml: &'a Document<'a>, name: &str) -> Vec<Node<'a, 'a>> {
     xml.descendants().filter(|node| node.has_tag_name(name)).collect()
@@ -12,9 +12,9 @@ fn elements<'a>(xml: &'a Document<'a>, name: &str) -> Vec<Node<'a, 'a>> {
 #[test]
 fn markup_and_control_characters_from_a_program_are_escaped_in_reports() {
     let program = r#"({ request() { throw new Error("</failure><b a=\"&amp;\">]]>\u001b[2J\u0000\uffff") } })"#;
-    let folder = Folder::with(&[("a&<\"b>.js", program)]);
+    let folder = Folder::with_files(&[("a&<\"b>.js", program)]);
 
-    let report = folder.text("test a&<\"b>.js --junit result.xml", 1);
+    let report = folder.stdout("test a&<\"b>.js --junit result.xml", 1);
     assert!(!report.contains(['\u{1b}', '\0']), "{report:?}");
 
     // The XML parses, and the file name and the error message are intact.
@@ -25,7 +25,7 @@ fn markup_and_control_characters_from_a_program_are_escaped_in_reports() {
     assert_eq!(suite.attribute("name"), Some("a&<\"b>.js"));
     assert_eq!(failure.parent().and_then(|case| case.attribute("name")), Some("program"));
     assert_eq!(failure.text(), Some(&*report));
-    assert_has(&report, &["</failure><b a=\"&amp;\">]]>"]);
+    assert_contains_all(&report, &["</failure><b a=\"&amp;\">]]>"]);
 
     // The totals match the elements.
     for (count, element) in [("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")]
@@ -37,7 +37,7 @@ fn markup_and_control_characters_from_a_program_are_escaped_in_reports() {
 #[test]
 fn a_test_that_cannot_run_replaces_the_previous_junit_report() {
     let hangs = "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
-    let folder = Folder::with(&[("result.xml", "<testsuites/>"), ("hangs.js", hangs)]);
+    let folder = Folder::with_files(&[("result.xml", "<testsuites/>"), ("hangs.js", hangs)]);
     let junit_error = || {
         let text = folder.read("result.xml");
         let xml = Document::parse(&text).expect(&text);
@@ -51,7 +51,7 @@ fn a_test_that_cannot_run_replaces_the_previous_junit_report() {
     // A test that gets killed leaves a placeholder error.
     let mut command = folder.command("test hangs.js --junit result.xml");
     let output = command.env("KVORUM_STEP_SECONDS", "1").output().expect("it starts");
-    assert_has(&super::expect_status(output, 2).1, &["took more than 1 s"]);
+    assert_contains_all(&super::assert_status(output, 2).1, &["took more than 1 s"]);
     assert_eq!(junit_error(), "The test didn't finish.");
 }
 
@@ -71,7 +71,7 @@ fn opened_link(folder: &Folder, file: &str) -> String {
 
 #[test]
 fn a_saved_run_opens_at_its_violation() {
-    let folder = Folder::with(&[("raft.js", &votes_twice())]);
+    let folder = Folder::with_files(&[("raft.js", &votes_twice())]);
     let report = folder.json("test raft.js --runs 20 --save found.kvorum", 1);
 
     let opened = folder.json(&format!("replay {}", opened_link(&folder, "found.kvorum")), 1);
@@ -80,7 +80,7 @@ fn a_saved_run_opens_at_its_violation() {
 
 #[test]
 fn a_trace_opens_at_its_violation() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
 
     let link = opened_link(&folder, &format!("{ROOT}/tests/observed/two_leaders.trace"));
     let opened = folder.json(&format!("replay {link}"), 1);

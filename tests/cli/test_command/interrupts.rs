@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
 use super::processes::{Clock, store_node};
-use super::{Folder, RAFT, assert_has, expect_status};
+use super::{Folder, RAFT, assert_contains_all, assert_status};
 
 #[derive(Clone, Copy)]
 enum SignalTarget {
@@ -22,27 +22,30 @@ fn interrupt_test(folder: &Folder, arguments: &str, target: SignalTarget) -> Str
     let mut kvorum = command.spawn().expect("it starts");
 
     let mut stderr = BufReader::new(kvorum.stderr.take().expect("stderr is piped")).lines();
-    assert_has(&stderr.next().expect("a line").expect("text"), &["Testing ", "Ctrl-C"]);
+    assert_contains_all(&stderr.next().expect("a line").expect("text"), &["Testing ", "Ctrl-C"]);
 
     // A negative ID selects the process group.
     let sign = if matches!(target, SignalTarget::Group) { "-" } else { "" };
     let kill = format!("kill -s INT -- {sign}{}", kvorum.id());
     assert!(Command::new("sh").args(["-c", &kill]).status().expect("a shell").success());
 
-    let (report, _) = expect_status(kvorum.wait_with_output().expect("it ends"), 2);
+    let (report, _) = assert_status(kvorum.wait_with_output().expect("it ends"), 2);
     assert!(report.starts_with("INCONCLUSIVE: the test was interrupted."), "{report}");
     report
 }
 
 #[test]
 fn an_interrupted_javascript_search_reports_its_results_so_far() {
-    let folder = Folder::with(&[("raft.js", RAFT)]);
+    let folder = Folder::with_files(&[("raft.js", RAFT)]);
 
     for target in [SignalTarget::Group, SignalTarget::Process] {
         let report = interrupt_test(&folder, "raft.js --nodes 3 --junit result.xml", target);
 
-        assert_has(&report, &["tested in simulated time: ", "election-safety: holds ("]);
-        assert_has(&folder.read("result.xml"), &["inconclusive: the test was interrupted"]);
+        assert_contains_all(&report, &["tested in simulated time: ", "election-safety: holds ("]);
+        assert_contains_all(
+            &folder.read("result.xml"),
+            &["inconclusive: the test was interrupted"],
+        );
     }
 }
 
@@ -56,7 +59,7 @@ fn an_interrupted_search_of_processes_reports_its_results_so_far() {
     );
 
     let report = interrupt_test(&folder, "python3 -S node.py --faults none", SignalTarget::Group);
-    assert_has(&report, &["tested in simulated time: "]);
+    assert_contains_all(&report, &["tested in simulated time: "]);
 }
 
 #[test]
@@ -66,10 +69,10 @@ fn an_interrupted_real_time_test_reports_its_results_and_saves_its_trace() {
     let test = "python3 -S node.py --nodes 1 --save storm.trace";
 
     let report = interrupt_test(&folder, test, SignalTarget::Group);
-    assert_has(
+    assert_contains_all(
         &report,
         &["tested in real time: ", "program: holds (1 node)", "not checked: liveness"],
     );
 
-    folder.text("replay storm.trace", 0);
+    folder.stdout("replay storm.trace", 0);
 }

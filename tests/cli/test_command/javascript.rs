@@ -3,7 +3,7 @@
 use expect_test::expect;
 use serde_json::Value;
 
-use super::{Folder, RAFT, assert_has, error_transcript, suggested, votes_twice};
+use super::{Folder, RAFT, assert_contains_all, error_transcript, suggested, votes_twice};
 
 const READ_INDEX: &str = include_str!("../../../crates/js/tests/programs/raft/data/read-index.js");
 
@@ -31,14 +31,14 @@ const FORGETFUL: &str = r#"({
 
 #[test]
 fn a_failure_report_shows_the_faulty_line_and_commands_that_reproduce_it() {
-    let folder = Folder::with(&[("raft.js", &votes_twice())]);
+    let folder = Folder::with_files(&[("raft.js", &votes_twice())]);
 
     // The report is short, and shows both votes and the line that cast them.
-    let report = folder.text("test raft.js --runs 20", 1);
+    let report = folder.stdout("test raft.js --runs 20", 1);
     assert!(report.starts_with("FAILED: one-vote was violated at "), "{report}");
     let parts =
         ["shrunk to 3 nodes, ", "line      86:  this.votedFor = from;", "not checked before the"];
-    assert_has(&report, &parts);
+    assert_contains_all(&report, &parts);
     assert_eq!(report.matches("s  n2 votes for n").count(), 2, "{report}");
     assert!(report.lines().count() < 45, "{report}");
 
@@ -54,17 +54,20 @@ fn a_failure_report_shows_the_faulty_line_and_commands_that_reproduce_it() {
     assert_eq!(repeated["failure"]["at_us"], replayed["at_us"]);
     assert_eq!(repeated["wrong_step"]["lines"][0]["line"], 86);
     assert_eq!(repeated["wrong_step"]["causes"][0]["line"], 82);
-    assert_has(&report, &["because   82:  let voteGranted = msg.term === this.currentTerm;  <- "]);
-    assert_eq!(folder.names(), ["raft.js", file], "the same run needs no second file");
+    assert_contains_all(
+        &report,
+        &["because   82:  let voteGranted = msg.term === this.currentTerm;  <- "],
+    );
+    assert_eq!(folder.file_names(), ["raft.js", file], "the same run needs no second file");
 
     // With the bug fixed, the same run passes.
-    let fixed = Folder::with(&[("raft.js", RAFT), (file, &folder.read(file))]);
+    let fixed = Folder::with_files(&[("raft.js", RAFT), (file, &folder.read(file))]);
     assert_eq!(fixed.json(&format!("replay {run}"), 0)["at_us"], replayed["at_us"]);
 }
 
 #[test]
 fn a_correct_program_that_saves_data_passes_with_kills() {
-    let folder = Folder::with(&[("raft.js", RAFT)]);
+    let folder = Folder::with_files(&[("raft.js", RAFT)]);
 
     let report = folder.json("test raft.js --runs 60 --nodes 3", 0);
 
@@ -75,15 +78,15 @@ fn a_correct_program_that_saves_data_passes_with_kills() {
     assert_eq!(report["fields"]["currentTerm"], "currentTerm");
 
     // A passing test saves no run.
-    assert_eq!(folder.names(), ["raft.js"]);
+    assert_eq!(folder.file_names(), ["raft.js"]);
 }
 
 #[test]
 fn the_first_line_lists_a_forbidden_step_and_the_unchecked_properties() {
     // Raft forbids a node to run without a timer. This program also has no log to check.
-    let folder = Folder::with(&[("store.js", FORGETFUL)]);
+    let folder = Folder::with_files(&[("store.js", FORGETFUL)]);
 
-    let report = folder.text("test store.js --faults none --runs 3", 0);
+    let report = folder.stdout("test store.js --faults none --runs 3", 0);
 
     let first = report.lines().next().expect("a verdict");
     assert!(first.starts_with("ok: no violation was found, but Raft forbids "), "{report}");
@@ -95,14 +98,15 @@ fn the_first_line_lists_a_forbidden_step_and_the_unchecked_properties() {
 fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
     // With this bug, a stale response can confirm a read.
     let program = READ_INDEX.replace("q.round > r.round", "q.round >= r.round");
-    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 60 --seed 5", 1);
+    let report =
+        Folder::with_files(&[("raft.js", &program)]).stdout("test raft.js --runs 60 --seed 5", 1);
 
     // The action that duplicates a message shows its sender, receiver, and contents.
     let duplicate = report.lines().find(|line| line.contains("s  duplicate m")).expect(&report);
-    assert_has(duplicate, &[" as m", " -> n", "{ type: \"MsgAppResp\", term: 1, "]);
+    assert_contains_all(duplicate, &[" as m", " -> n", "{ type: \"MsgAppResp\", term: 1, "]);
 
     // The list starts at time 0 and omits nothing.
-    assert_has(&report, &["0.000s  network latency 2ms\n"]);
+    assert_contains_all(&report, &["0.000s  network latency 2ms\n"]);
     assert!(!report.contains("earlier action"), "{report}");
 }
 
@@ -110,10 +114,10 @@ fn a_report_lists_every_action_and_explains_the_messages_that_they_name() {
 fn a_report_shows_the_command_and_term_of_a_lost_committed_entry() {
     // Remove a call to `save`, so that a crash loses data.
     let program = READ_INDEX.replace("add(id);\n      node.save(this.hard);", "add(id);");
-    let report = Folder::with(&[("raft.js", &program)]).text("test raft.js --runs 20", 1);
+    let report = Folder::with_files(&[("raft.js", &program)]).stdout("test raft.js --runs 20", 1);
 
     let commit = report.lines().find(|line| line.contains("considers entry")).expect(&report);
-    assert_has(commit, &["type: \"set\", key: \"k1\", value: \"v2\"", "` from term 1"]);
+    assert_contains_all(commit, &["type: \"set\", key: \"k1\", value: \"v2\"", "` from term 1"]);
 }
 
 #[test]
@@ -126,7 +130,7 @@ fn a_liveness_failure_shows_each_nodes_state_and_the_repeating_messages() {
   request(node, id, { type, key, value, from }) { return;",
     );
     let program = program.replace("start(node) {", "start(node) { node.setTimer('ask', 500);");
-    let folder = Folder::with(&[("store.js", &program)]);
+    let folder = Folder::with_files(&[("store.js", &program)]);
 
     let test = "test store.js --faults none --nodes 3 --runs 1";
     let parts = [
@@ -135,18 +139,18 @@ fn a_liveness_failure_shows_each_nodes_state_and_the_repeating_messages() {
         " times  n1 -> n2 { type: \"Ask\" }\n",
         " times  n2 -> n1 { type: \"Refusal\" }\n",
     ];
-    assert_has(&folder.text(test, 1), &parts);
+    assert_contains_all(&folder.stdout(test, 1), &parts);
     assert_eq!(folder.json(test, 1)["failure"]["stall"]["nodes"]["n3"], "follower, term 1");
 }
 
 #[test]
 fn a_program_that_saves_no_data_is_killed_only_on_request() {
-    let folder = Folder::with(&[("store.js", FORGETFUL)]);
+    let folder = Folder::with_files(&[("store.js", FORGETFUL)]);
     let test = "test store.js --property linearizability --runs 100";
 
     // By default, there are network faults but no crashes or disk faults.
     let report = folder.json(test, 0);
-    assert_has(&report["notes"].to_string(), &["No nodes were killed"]);
+    assert_contains_all(&report["notes"].to_string(), &["No nodes were killed"]);
     for fault in ["kill", "tear", "disk"] {
         assert_eq!(report["faults"][fault], Value::Null, "{report}");
     }
@@ -161,7 +165,7 @@ fn a_program_that_saves_no_data_is_killed_only_on_request() {
 
 #[test]
 fn a_search_is_inconclusive_if_a_requested_fault_never_occurs() {
-    let folder = Folder::with(&[("store.js", FORGETFUL)]);
+    let folder = Folder::with_files(&[("store.js", FORGETFUL)]);
     let test = "test --property linearizability --runs 3 store.js";
 
     // This program doesn't support leadership transfers.
@@ -170,18 +174,21 @@ fn a_search_is_inconclusive_if_a_requested_fault_never_occurs() {
     assert_eq!(report["inconclusive"]["reason"], "these faults never occurred: transfer");
 
     // The same search passes if no faults are requested.
-    assert_has(&folder.text(&format!("{test} --faults none"), 0), &["ok: ", "\nno faults\n"]);
+    assert_contains_all(
+        &folder.stdout(&format!("{test} --faults none"), 0),
+        &["ok: ", "\nno faults\n"],
+    );
 }
 
 #[test]
 fn a_search_is_inconclusive_if_no_write_gets_a_response() {
     let reads_only = "({ request(node, id, op) { if (op.type === 'get') node.reply(id, null); } })";
-    let folder = Folder::with(&[("reads.js", reads_only)]);
+    let folder = Folder::with_files(&[("reads.js", reads_only)]);
 
     let report = folder.json("test --property linearizability --runs 3 reads.js", 2);
 
     assert_eq!(report["outcome"], "inconclusive");
-    assert_has(&report["inconclusive"]["reason"].to_string(), &["only 0 of "]);
+    assert_contains_all(&report["inconclusive"]["reason"].to_string(), &["only 0 of "]);
     assert_eq!(report["judgments"]["linearizability"]["outcome"], "holds");
 }
 
@@ -191,11 +198,11 @@ fn a_report_quotes_the_lines_that_were_never_executed() {
     let never = "if (key === 'secret') node.log('never');";
     let program =
         FORGETFUL.replace("    if (!this.answers", &format!("    {never}\n    if (!this.answers"));
-    let folder = Folder::with(&[("store.js", &program)]);
+    let folder = Folder::with_files(&[("store.js", &program)]);
     let test = "test store.js --faults none --runs 20";
 
-    assert_has(
-        &folder.text(test, 0),
+    assert_contains_all(
+        &folder.stdout(test, 0),
         &[" had code that was never executed", &format!(" 9:  {never}\n")],
     );
 
@@ -206,20 +213,20 @@ fn a_report_quotes_the_lines_that_were_never_executed() {
 /// Each core has its own seed, and any of them may be the first to find the bug.
 #[test]
 fn a_failure_from_a_parallel_search_can_be_repeated() {
-    let folder = Folder::with(&[("raft.js", &votes_twice())]);
+    let folder = Folder::with_files(&[("raft.js", &votes_twice())]);
     let found = folder.json("test raft.js --seed=5 --time-limit 10m", 1);
 
     // The suggested command uses `--runs`, which makes the search deterministic.
     let repeat = suggested(found["repeat"].as_str().expect("a command"), "");
     assert!(repeat.contains(" --runs ") && !repeat.contains("--time-limit"), "{repeat}");
 
-    let repeated: Value = serde_json::from_str(&folder.text(repeat, 1)).expect("JSON");
+    let repeated: Value = serde_json::from_str(&folder.stdout(repeat, 1)).expect("JSON");
     assert_eq!(found["failure"], repeated["failure"]);
 }
 
 #[test]
 fn the_time_limit_ends_a_search() {
-    let folder = Folder::with(&[("store.js", FORGETFUL)]);
+    let folder = Folder::with_files(&[("store.js", FORGETFUL)]);
 
     let report = folder.json("test store.js --faults none --time-limit 1ms", 0);
     assert_eq!(report["outcome"], "passed");
@@ -227,7 +234,7 @@ fn the_time_limit_ends_a_search() {
 
 #[test]
 fn a_flag_that_is_unknown_or_does_not_apply_to_javascript_is_rejected() {
-    let folder = Folder::with(&[("raft.js", RAFT)]);
+    let folder = Folder::with_files(&[("raft.js", RAFT)]);
 
     let errors = error_transcript(
         &folder,
@@ -244,7 +251,8 @@ fn a_flag_that_is_unknown_or_does_not_apply_to_javascript_is_rejected() {
 
 #[test]
 fn an_unusable_target_property_or_output_file_is_explained() {
-    let folder = Folder::with(&[("raft.js", RAFT), ("node.js", "let count = 0;\nrequire('fs');")]);
+    let folder =
+        Folder::with_files(&[("raft.js", RAFT), ("node.js", "let count = 0;\nrequire('fs');")]);
 
     for (arguments, expected_error) in [
         ("missing.js", "missing.js: can't be read"),
@@ -258,14 +266,14 @@ fn an_unusable_target_property_or_output_file_is_explained() {
             "--runs requires simulated time, but --real-time requires",
         ),
     ] {
-        let (_, error) = folder.output(&format!("test {arguments}"), 2);
-        assert_has(&error, &[expected_error]);
+        let (_, error) = folder.stdout_and_stderr(&format!("test {arguments}"), 2);
+        assert_contains_all(&error, &[expected_error]);
     }
 }
 
 #[test]
 fn an_excluded_fault_is_not_injected_as_part_of_another_fault() {
-    let folder = Folder::with(&[("raft.js", RAFT)]);
+    let folder = Folder::with_files(&[("raft.js", RAFT)]);
     let injects_pause_and_partition = |list| {
         let report = folder.json(&format!("test raft.js --runs 250 --faults {list}"), 0);
         ["pause", "partition"].map(|fault| report["faults"][fault].is_u64())
@@ -282,22 +290,22 @@ fn a_swarm_without_kills_restarts_no_node() {
     // The program throws an error when it restarts with saved data.
     let detector = "start(node) { if (node.saved) throw new Error('killed');";
     assert_eq!(RAFT.matches("start(node) {").count(), 1);
-    let folder = Folder::with(&[("raft.js", &RAFT.replace("start(node) {", detector))]);
+    let folder = Folder::with_files(&[("raft.js", &RAFT.replace("start(node) {", detector))]);
 
     let swarm = "swarm --program raft.js --property program --seeds 0..8";
-    assert_has(&folder.text(&format!("{swarm} --first"), 1), &["killed"]);
-    folder.text(&format!("{swarm} --faults no-kill"), 0);
+    assert_contains_all(&folder.stdout(&format!("{swarm} --first"), 1), &["killed"]);
+    folder.stdout(&format!("{swarm} --faults no-kill"), 0);
 }
 
 #[test]
 fn the_last_value_of_a_repeated_flag_wins() {
-    let folder = Folder::with(&[("store.js", FORGETFUL), ("raft.js", &votes_twice())]);
+    let folder = Folder::with_files(&[("store.js", FORGETFUL), ("raft.js", &votes_twice())]);
 
     let report = folder.json("test store.js --faults none --runs 9 --runs 2", 0);
     assert_eq!(report["tested"]["runs"], 2);
 
     // The command that repeats a failure has the flag only once.
-    let report = folder.text("test raft.js --runs 30 --runs=20", 1);
+    let report = folder.stdout("test raft.js --runs 30 --runs=20", 1);
     assert_eq!(suggested(&report, "Repeat it: ").matches("--runs").count(), 1, "{report}");
 }
 
@@ -305,24 +313,24 @@ fn the_last_value_of_a_repeated_flag_wins() {
 fn test_and_replay_both_show_the_causes_of_a_stall() {
     // The leader doesn't count its own log toward a majority.
     let program = FUNCTIONS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");
-    let folder = Folder::with(&[("raft.js", &program)]);
+    let folder = Folder::with_files(&[("raft.js", &program)]);
     let causes =
         ["const marks = [...[...s.progress", "receives responses but does not commit entry"];
 
-    assert_has(&folder.text("test raft.js --runs 60 --save stall.kvorum", 1), &causes);
+    assert_contains_all(&folder.stdout("test raft.js --runs 60 --save stall.kvorum", 1), &causes);
 
-    let replayed = folder.text("replay stall.kvorum", 1);
-    assert_has(replayed.split_once("the stall:\n").expect(&replayed).1, &causes);
+    let replayed = folder.stdout("replay stall.kvorum", 1);
+    assert_contains_all(replayed.split_once("the stall:\n").expect(&replayed).1, &causes);
 }
 
 #[test]
 fn an_unsaved_vote_is_a_failure_with_kills_and_a_warning_without() {
     let program = FUNCTIONS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
-    let folder = Folder::with(&[("raft.js", &program)]);
+    let folder = Folder::with_files(&[("raft.js", &program)]);
 
     // After a kill, the node forgets its vote and votes again.
-    let report = folder.text("test raft.js --runs 60", 1);
-    assert_has(&report, &["FAILED: one-vote was violated", "without saving it first"]);
+    let report = folder.stdout("test raft.js --runs 60", 1);
+    assert_contains_all(&report, &["FAILED: one-vote was violated", "without saving it first"]);
 
     // This program counts ticks, so an election takes several timeouts at one instant.
     let mut timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
@@ -330,6 +338,6 @@ fn an_unsaved_vote_is_a_failure_with_kills_and_a_warning_without() {
 
     // Without kills, both the test and its replay pass but mention the unsaved vote.
     let harmless = "test raft.js --runs 60 --faults no-kill --save harmless.kvorum";
-    assert_has(&folder.text(harmless, 0), &["without saving it first"]);
-    assert_has(&folder.text("replay harmless.kvorum", 0), &["without saving it first"]);
+    assert_contains_all(&folder.stdout(harmless, 0), &["without saving it first"]);
+    assert_contains_all(&folder.stdout("replay harmless.kvorum", 0), &["without saving it first"]);
 }

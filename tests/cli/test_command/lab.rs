@@ -18,7 +18,7 @@ use serde_json::Value;
 use test_support::sweep;
 
 use self::variants::{WITH_ELECTIONS, WITH_LOG};
-use super::{Folder, ROOT, assert_has, expect_status};
+use super::{Folder, ROOT, assert_contains_all, assert_status};
 
 /// A file, a piece of it, and its replacement.
 type Edit = (&'static str, &'static str, &'static str);
@@ -43,7 +43,7 @@ fn read_all_files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 impl Folder {
     /// A folder with an edited copy of a lab in `src`.
     fn with_lab(name: &str, edits: &[Edit]) -> Self {
-        let folder = Self::with(&[]);
+        let folder = Self::with_files(&[]);
         let original = Path::new(ROOT).join("tests/labs").join(name);
         for (path, bytes) in read_all_files(&original) {
             let copy =
@@ -72,7 +72,7 @@ impl Folder {
 
     /// Runs a command that must exit with `status`, and returns its stdout and stderr.
     fn variant_output(&self, arguments: &str, variant: &str, status: i32) -> (String, String) {
-        expect_status(self.variant_command(arguments, variant).output().expect("it starts"), status)
+        assert_status(self.variant_command(arguments, variant).output().expect("it starts"), status)
     }
 
     fn variant_text(&self, arguments: &str, variant: &str, status: i32) -> String {
@@ -125,7 +125,7 @@ fn a_correct_lab_passes_deterministically_and_its_files_are_unchanged() {
     assert_eq!(read_all_files(folder.0.path()), files_before);
 
     // The lab passes the earlier parts on its way to the last one.
-    assert_has(&progress, &[&format!("part B (the log): no violation in {runs} run")]);
+    assert_contains_all(&progress, &[&format!("part B (the log): no violation in {runs} run")]);
     let report: Value = serde_json::from_str(&json).unwrap();
     assert_eq!(report["part"], "D");
     assert_eq!(report["wrong_step"], Value::Null);
@@ -166,12 +166,15 @@ fn a_busy_loop_fails_a_lab_after_all_parts_have_been_searched() {
     let (report, progress) = folder.variant_output("test . --runs 1", "spin", 1);
 
     assert!(!(progress + &report).contains("no violation"), "{report}");
-    assert_has(&report, &["no other failures through part D"]);
+    assert_contains_all(&report, &["no other failures through part D"]);
 
     // The report points at the `for`, which is just above the loop's first statement.
     let first_statement = folder.line_containing(RAFT, "message, isDue :=");
     let line: u32 = first_statement.strip_prefix("raft.go:").unwrap().parse().unwrap();
-    assert_has(&report, &[&format!("raft.go:{}: this loop spins without sleeping", line - 1)]);
+    assert_contains_all(
+        &report,
+        &[&format!("raft.go:{}: this loop spins without sleeping", line - 1)],
+    );
 }
 
 #[test]
@@ -185,7 +188,7 @@ fn overwriting_an_entry_violates_log_matching_and_blames_its_line() {
         report.starts_with("FAILED in part B (the log): log-matching was violated"),
         "{report}"
     );
-    assert_has(&report, &[&folder.line_containing(RAFT, "\"entry\"")]);
+    assert_contains_all(&report, &[&folder.line_containing(RAFT, "\"entry\"")]);
 }
 
 #[test]
@@ -195,7 +198,7 @@ fn erasing_a_saved_snapshot_fails_and_blames_its_line() {
 
     let report = folder.variant_text("test . --part D --runs 40", "snapshot", 1);
 
-    assert_has(
+    assert_contains_all(
         &report,
         &["but replaces it with none", &folder.line_containing(RAFT, "\"snapshot\"")],
     );
@@ -209,7 +212,7 @@ fn committing_without_a_majority_is_a_warning_that_blames_its_line() {
     let report = folder.variant_text("test . --part B --runs 2", "minority", 0);
 
     let commit_line = folder.line_containing(RAFT, "rf.commitIndex = length");
-    assert_has(&report, &["on only 1 node, which is not a majority", &commit_line]);
+    assert_contains_all(&report, &["on only 1 node, which is not a majority", &commit_line]);
 }
 
 #[test]
@@ -222,7 +225,7 @@ fn the_final_report_mentions_a_wrong_step_from_an_earlier_part() {
 
     let place = folder.line_containing(RAFT, "rf.commitIndex = length");
     assert!(report.starts_with("ok in part D"), "{report}");
-    assert_has(&report, &[&format!("part B (the log) has a wrong step: {place}: n1")]);
+    assert_contains_all(&report, &[&format!("part B (the log) has a wrong step: {place}: n1")]);
 }
 
 #[test]
@@ -235,7 +238,7 @@ fn a_double_vote_is_reported_with_its_source_but_saved_without_it() {
 
     // The report quotes the line that votes, and what the node logged.
     let place = folder.line_containing("raft1/calls.go", "rf.votedFor = args.From");
-    assert_has(&report, &[&format!("{place}:  rf.votedFor = args.From")]);
+    assert_contains_all(&report, &[&format!("{place}:  rf.votedFor = args.From")]);
     assert!(
         report.lines().any(|line| line.contains(" | ") && line.contains(" yes to ")),
         "{report}"
@@ -260,7 +263,7 @@ fn a_double_vote_is_blamed_on_the_line_that_cleared_the_first_vote() {
 
     let report = folder.variant_text("test src/raft1/calls.go --runs 90", "forget", 1);
 
-    assert_has(
+    assert_contains_all(
         &report,
         &["forgets its vote for", &folder.line_containing("raft1/calls.go", "\"forget\"")],
     );
@@ -284,7 +287,7 @@ fn the_verdict_on_a_lab_with_only_elections_depends_on_the_requested_part() {
     // Without `--part`, the test is inconclusive.
     let report = folder.variant_json("test . --runs 20", BASELINE, 2);
     let reason = "part A (elections) passes, but you don't seem to have started part B (the log)";
-    assert_has(&report["inconclusive"]["reason"].to_string(), &[reason]);
+    assert_contains_all(&report["inconclusive"]["reason"].to_string(), &[reason]);
 
     // Part A passes. `2A` is another name for it.
     let report = folder.variant_json("test . --runs 20 --part 2A", BASELINE, 0);
@@ -292,7 +295,7 @@ fn the_verdict_on_a_lab_with_only_elections_depends_on_the_requested_part() {
 
     // Part B fails.
     let report = folder.variant_text("test . --runs 20 --part B", BASELINE, 1);
-    assert_has(&report, &["no client has received a response"]);
+    assert_contains_all(&report, &["no client has received a response"]);
 }
 
 #[test]
@@ -301,7 +304,7 @@ fn a_lab_that_never_elects_a_leader_fails() {
     // The "shy" variant never counts enough votes.
     let report = lab_with_elections().variant_text("test . --runs 20", "shy", 1);
 
-    assert_has(&report, &["but there's no leader"]);
+    assert_contains_all(&report, &["but there's no leader"]);
 }
 
 #[test]
@@ -309,7 +312,7 @@ fn a_lab_that_never_elects_a_leader_fails() {
 fn calling_an_rpc_method_that_does_not_exist_fails() {
     let report = lab_with_elections().variant_text("test . --runs 20", "name", 1);
 
-    assert_has(&report, &["Call names \"Raft.Vote\", but"]);
+    assert_contains_all(&report, &["Call names \"Raft.Vote\", but"]);
 }
 
 #[test]
@@ -321,7 +324,7 @@ fn a_failure_notes_faults_that_the_labs_own_tests_do_not_inject() {
     folder.variant_output("test . --part A --runs 40", "twice", 0);
 
     let report = folder.variant_text("test . --runs 40 --faults duplicate,timeout", "twice", 1);
-    assert_has(&report, &["the lab's own tests don't inject: duplicate"]);
+    assert_contains_all(&report, &["the lab's own tests don't inject: duplicate"]);
 }
 
 #[test]
@@ -382,7 +385,7 @@ fn labs_in_the_2017_and_2020_layouts_run_without_go_mod_or_the_testers_files() {
 
     // This version of labrpc also requires a call's argument to have the handler's exact type.
     let report = folders[1].variant_text("test . --runs 1", "by value", 1);
-    assert_has(&report, &["Call passes a raft.CopyArgs to Raft.Copy"]);
+    assert_contains_all(&report, &["Call passes a raft.CopyArgs to Raft.Copy"]);
 }
 
 /// Copies the Go program for Maelstrom, with a panic if a node's name is n0. The first caller
@@ -414,9 +417,9 @@ fn node_count_gives_a_go_program_a_node_named_n0() {
     // The node that the program knows as n0 panics. The report calls it n3.
     let report =
         folder.variant_text("test src --workload lin-kv --node-count 3 --runs 1", BASELINE, 1);
-    assert_has(&report, &["n3 failed: main.go:", "it is n0"]);
+    assert_contains_all(&report, &["n3 failed: main.go:", "it is n0"]);
 
     // The short flag works too.
     let report = folder.variant_text("test src -w lin-kv --node-count 3 --runs 1", BASELINE, 1);
-    assert_has(&report, &["it is n0"]);
+    assert_contains_all(&report, &["it is n0"]);
 }

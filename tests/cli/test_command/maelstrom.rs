@@ -9,7 +9,7 @@ use kvorum_trace::{Kind, TraceEvent, TraceEventKind, format};
 use serde_json::{Value, json};
 
 use super::processes::{Clock, store_node};
-use super::{Folder, assert_has, error_transcript, expect_status, suggested};
+use super::{Folder, assert_contains_all, assert_status, error_transcript, suggested};
 
 /// Keeps clients from timing out on a busy machine.
 const LONG_TIMEOUT: &str = "--patience 60000";
@@ -32,14 +32,14 @@ for count, line in enumerate(sys.stdin):
 /// Creates a folder with [`NODE`] as `./node`. The Python in `answer` edits each response after
 /// `init`, and can read the request's `body` and its position, `count`.
 fn node_with_response(answer: &str) -> Folder {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     folder.add_executable("node", &NODE.replace("ANSWER", answer));
     folder
 }
 
 /// Creates a folder with `program` as `node.py`, and the `wire` module that it imports.
 fn python_node(program: &str) -> Folder {
-    Folder::with(&[("wire.py", include_str!("wire.py")), ("node.py", program)])
+    Folder::with_files(&[("wire.py", include_str!("wire.py")), ("node.py", program)])
 }
 
 /// The messages that a [`NODE`] has logged, from the output of `--log-stderr`.
@@ -84,12 +84,12 @@ fn a_program_that_sends_to_n0_is_told_to_use_node_count() {
     let test = format!("test -w broadcast python3 -S node.py --faults none {LONG_TIMEOUT}");
 
     // `--nodes` starts at n1, so the test stops at once instead of running for 5 minutes.
-    let (_, errors) = folder.output(&format!("{test} --nodes 3 --time-limit 5m"), 2);
-    assert_has(&errors, &["a message to `n0`", "use --node-count 3."]);
+    let (_, errors) = folder.stdout_and_stderr(&format!("{test} --nodes 3 --time-limit 5m"), 2);
+    assert_contains_all(&errors, &["a message to `n0`", "use --node-count 3."]);
 
     // `--node-count` starts at n0.
-    let report = folder.text(&format!("{test} --node-count 3 --time-limit 0.5"), 0);
-    assert_has(&report, &["messages per operation: ", "stable latency: median "]);
+    let report = folder.stdout(&format!("{test} --node-count 3 --time-limit 0.5"), 0);
+    assert_contains_all(&report, &["messages per operation: ", "stable latency: median "]);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_broadcast_test_follows_maelstroms_names_topology_and_client_assignment() {
 
     let test = "test -w broadcast ./node --node-count 3 --topology line --concurrency 2n --rate \
         200 --faults none";
-    let (_, errors) = folder.output(&format!("{test} --log-stderr {LONG_TIMEOUT}"), 1);
+    let (_, errors) = folder.stdout_and_stderr(&format!("{test} --log-stderr {LONG_TIMEOUT}"), 1);
     let messages = logged_messages(&errors);
 
     // Node names and broadcast values start at 0, and the topology is a line.
@@ -132,18 +132,18 @@ fn a_node_is_n0_in_the_report_and_n1_in_the_replay() {
     let folder = node_with_response("answer['id'] = [2**64 + 1, 'same']");
 
     let report =
-        folder.text(&format!("test -w unique-ids --bin node --node-count 1 {LONG_TIMEOUT}"), 1);
+        folder.stdout(&format!("test -w unique-ids --bin node --node-count 1 {LONG_TIMEOUT}"), 1);
     let parts = [
         "the ID [18446744073709551617,\"same\"] was",
         " n0 responded to {",
         "no faults",
         "n0 appears as `n1`",
     ];
-    assert_has(&report, &parts);
+    assert_contains_all(&report, &parts);
 
     let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
-    assert_has(
-        &folder.text(&format!("replay {file}"), 1),
+    assert_contains_all(
+        &folder.stdout(&format!("replay {file}"), 1),
         &["unique-ids: VIOLATED", " n1 responded to {"],
     );
 }
@@ -159,7 +159,7 @@ fn a_vote_request_of_n0_is_recognized() {
 
     let test =
         "test -w echo --bin node --node-count 2 --concurrency 1 --time-limit 0.1 --save run.trace";
-    folder.text(&format!("{test} {LONG_TIMEOUT}"), 0);
+    folder.stdout(&format!("{test} {LONG_TIMEOUT}"), 0);
 
     let events = format::read(&folder.read("run.trace")).expect("a trace");
 
@@ -184,11 +184,11 @@ fn an_extra_field_or_an_error_fails_the_echo_workload_only_with_bin() {
         let folder = node_with_response(answer);
 
         // `--bin` is as strict as Maelstrom.
-        let report = folder.text(&format!("test -w echo --bin node {flags}"), 1);
-        assert_has(&report, &["FAILED: echo was violated", words]);
+        let report = folder.stdout(&format!("test -w echo --bin node {flags}"), 1);
+        assert_contains_all(&report, &["FAILED: echo was violated", words]);
 
         // Without it, the same node passes.
-        folder.text(&format!("test -w echo ./node --faults none {flags}"), 0);
+        folder.stdout(&format!("test -w echo ./node --faults none {flags}"), 0);
     }
 }
 
@@ -204,13 +204,13 @@ fn availability_is_the_share_of_answered_requests() {
     );
 
     // That's too many for total availability...
-    let report = folder.text(&format!("{test} --availability total"), 1);
-    assert_has(&report, &["FAILED: availability was violated", ", 1 rejected"]);
+    let report = folder.stdout(&format!("{test} --availability total"), 1);
+    assert_contains_all(&report, &["FAILED: availability was violated", ", 1 rejected"]);
 
     // ...but not for 50%.
     let report = folder.json(&format!("{test} --availability 0.5 --test-count 2"), 0);
     assert_eq!(report["judgments"]["availability"]["outcome"], "holds");
-    assert_has(&report["notes"].to_string(), &["1 run passed before this one"]);
+    assert_contains_all(&report["notes"].to_string(), &["1 run passed before this one"]);
 }
 
 #[test]
@@ -222,13 +222,13 @@ fn a_test_that_sends_no_requests_is_inconclusive() {
     let report = folder.json(&format!("{test} --rate 0"), 2);
 
     assert_eq!(report["outcome"], "inconclusive");
-    assert_has(&report["inconclusive"]["reason"].to_string(), &["no request was sent"]);
+    assert_contains_all(&report["inconclusive"]["reason"].to_string(), &["no request was sent"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_test_in_which_no_cas_succeeds_is_inconclusive() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let test = format!("test --bin node --nodes 1 --time-limit 0.1 {LONG_TIMEOUT}");
 
     // The node rejects every `cas`, and all other requests until the first of those.
@@ -239,8 +239,8 @@ fn a_test_in_which_no_cas_succeeds_is_inconclusive() {
         dict(value=store.get(body['key'])))";
     folder.add_executable("node", &NODE.replace("for count", store).replace("ANSWER", answer));
 
-    assert_has(
-        &folder.text(&format!("{test} --rate 100 --seed 1"), 2),
+    assert_contains_all(
+        &folder.stdout(&format!("{test} --rate 100 --seed 1"), 2),
         &["no `cas` request succeeded"],
     );
 }
@@ -266,8 +266,11 @@ fn a_timeout_is_inconclusive_if_kvorum_itself_was_paused() {
     assert!(Command::new("sh").args(["-c", &stall]).status().expect("a shell").success());
 
     io::copy(&mut stderr, &mut io::sink()).expect("the rest of stderr");
-    let (report, _) = expect_status(kvorum.wait_with_output().expect("it ends"), 2);
-    assert_has(&report, &["INCONCLUSIVE: the cluster timed out, but Kvorum itself fell behind"]);
+    let (report, _) = assert_status(kvorum.wait_with_output().expect("it ends"), 2);
+    assert_contains_all(
+        &report,
+        &["INCONCLUSIVE: the cluster timed out, but Kvorum itself fell behind"],
+    );
 }
 
 /// The nodes' reads never return a broadcast message, and all four nodes spin on one processor.
@@ -284,9 +287,12 @@ wire.serve(lambda m, body: wire.answer(m, type=body['type'] + '_ok', **(dict(mes
 
     let test =
         format!("test -w broadcast --bin python3 node.py --nodes 4 --time-limit 1 {LONG_TIMEOUT}");
-    let report = python_node(program).text(&test, 2);
+    let report = python_node(program).stdout(&test, 2);
 
-    assert_has(&report, &["INCONCLUSIVE: the cluster timed out", "The machine is overloaded."]);
+    assert_contains_all(
+        &report,
+        &["INCONCLUSIVE: the cluster timed out", "The machine is overloaded."],
+    );
 }
 
 #[test]
@@ -311,10 +317,10 @@ wire.serve(message)";
     let test =
         format!("test -w unique-ids python3 -S node.py --nodes 1 --faults none {LONG_TIMEOUT}");
     let report = |store, limit| {
-        python_node(&program.replace("STORE", store).replace("LIMIT", limit)).text(&test, 1)
+        python_node(&program.replace("STORE", store).replace("LIMIT", limit)).stdout(&test, 1)
     };
 
-    assert_has(&report("seq-kv", "1000"), &["was generated twice", "`seq-kv` returned "]);
+    assert_contains_all(&report("seq-kv", "1000"), &["was generated twice", "`seq-kv` returned "]);
 
     // `lin-kv` is never stale, so this failure comes from the limit.
     assert!(!report("lin-kv", "3").contains("stale"));
@@ -331,7 +337,7 @@ fn log_net_flags_print_each_message() {
     );
 
     for (flag, verb) in [("--log-net-send", "sent "), ("--log-net-recv", "received ")] {
-        let (_, errors) = folder.output(&format!("{test} {flag}"), 0);
+        let (_, errors) = folder.stdout_and_stderr(&format!("{test} {flag}"), 0);
 
         let lines = errors.lines().filter(|line| line.contains("\"body\""));
         let kind = |line: &str| {
@@ -357,10 +363,10 @@ fn flags_for_unsupported_workloads_are_reported_as_having_no_effect() {
     let ignored_flags =
         "--key-count 4 --consistency-models serializable --max-txn-length 2 --max-writes-per-key 8";
 
-    let report = folder.text(&format!("{test} {ignored_flags}"), 0);
+    let report = folder.stdout(&format!("{test} {ignored_flags}"), 0);
 
     for flag in ignored_flags.split(' ').step_by(2) {
-        assert_has(&report, &[&format!("{flag} has no effect")]);
+        assert_contains_all(&report, &[&format!("{flag} has no effect")]);
     }
 }
 
@@ -382,7 +388,7 @@ fn correct_programs_that_rely_on_maelstroms_conventions_pass() {
     std::thread::scope(|scope| {
         for (program, test) in programs {
             scope.spawn(move || {
-                python_node(program).text(&format!("test {test} --faults none --seed 1"), 0)
+                python_node(program).stdout(&format!("test {test} --faults none --seed 1"), 0)
             });
         }
     });

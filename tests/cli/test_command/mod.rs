@@ -18,7 +18,7 @@ mod tutorial;
 mod usage_hints;
 mod verdicts;
 
-use crate::folder::{Folder, assert_has, expect_status};
+use crate::folder::{Folder, assert_contains_all, assert_status};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const RAFT: &str = include_str!("../../../content/programs/raft.js");
@@ -40,7 +40,7 @@ fn suggested<'a>(report: &'a str, label: &str) -> &'a str {
 fn error_transcript(folder: &Folder, commands: &[&str]) -> String {
     let mut transcript = String::new();
     for command in commands {
-        let (_, stderr) = folder.output(command, 2);
+        let (_, stderr) = folder.stdout_and_stderr(command, 2);
         transcript += &format!("$ kvorum {command}\n{}", stderr.replace("\n\n", "\n"));
     }
     transcript

@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 
 use regex::Regex;
 
-use super::{Folder, RAFT, assert_has, expect_status, votes_twice};
+use super::{Folder, RAFT, assert_contains_all, assert_status, votes_twice};
 
 const SCRIPT: &str = "cluster 3 seed 1\nwait leader\n";
 const TRACE: &str = include_str!("../../observed/two_leaders.trace");
@@ -43,12 +43,12 @@ const WRITERS: [(&str, &str, &str); 19] = [
 /// Runs a command line as `kvorum`, or as `hub` if it starts with that word.
 fn run_kvorum_or_hub(folder: &Folder, line: &str, status: i32) -> (String, String) {
     let (name, arguments) = line.strip_prefix("hub ").map_or(("kvorum", line), |it| ("hub", it));
-    expect_status(folder.command(arguments).arg0(name).output().expect("it starts"), status)
+    assert_status(folder.command(arguments).arg0(name).output().expect("it starts"), status)
 }
 
 /// Lists every output option that the argument parsers know, in the form `test --save`.
 fn all_output_options() -> BTreeSet<String> {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     let mut options = BTreeSet::new();
     for (line, name, pattern) in [
         ("completions fish", "kvorum", r#"(?m)(?:subcommand (\w+))?"(?: -s .)? -l (\S+) .* -F$"#),
@@ -73,7 +73,8 @@ fn no_output_option_overwrites_an_input_or_an_unrelated_file() {
         tested.insert(format!("{} {}", words[0], words[words.len() - 1]));
 
         // The inputs are traces, which `--save` would replace if they weren't inputs.
-        let folder = Folder::with(&Vec::from_iter(inputs.split(' ').map(|name| (name, TRACE))));
+        let folder =
+            Folder::with_files(&Vec::from_iter(inputs.split(' ').map(|name| (name, TRACE))));
         let root = folder.0.path();
         fs::create_dir(root.join("out")).unwrap();
         let value = if file_in_folder.is_empty() { "out/file" } else { "out" };
@@ -116,11 +117,11 @@ fn no_output_option_overwrites_an_input_or_an_unrelated_file() {
 
 #[test]
 fn junit_does_not_overwrite_a_program_if_its_file_name_is_omitted() {
-    let folder = Folder::with(&[("a.js", RAFT), ("b.js", RAFT)]);
+    let folder = Folder::with_files(&[("a.js", RAFT), ("b.js", RAFT)]);
 
     // This is what a shell makes of `--junit *.js`.
-    assert_has(
-        &folder.output("test --runs 1 --junit a.js b.js", 2).1,
+    assert_contains_all(
+        &folder.stdout_and_stderr("test --runs 1 --junit a.js b.js", 2).1,
         &["needs a file name", "`a.js`"],
     );
     assert_eq!(folder.read("a.js"), RAFT);
@@ -141,12 +142,12 @@ fn junit_does_not_overwrite_a_source_file_in_any_language() {
     ];
 
     for (name, text) in sources {
-        let folder = Folder::with(&[(name, text)]);
+        let folder = Folder::with_files(&[(name, text)]);
 
-        let error = folder.output(&format!("test missing.js --junit {name}"), 2).1;
+        let error = folder.stdout_and_stderr(&format!("test missing.js --junit {name}"), 2).1;
 
         assert_eq!(folder.read(name), text);
-        assert_has(&error, &[name, "isn't a JUnit report"]);
+        assert_contains_all(&error, &[name, "isn't a JUnit report"]);
     }
 }
 
@@ -154,43 +155,43 @@ fn junit_does_not_overwrite_a_source_file_in_any_language() {
 fn junit_overwrites_an_empty_file_or_a_report_from_any_tool() {
     for text in ["", "<testsuite/>", "\u{feff}<?xml version='1.0'?>\r\n<!-- ci -->\r\n<testsuites>"]
     {
-        let folder = Folder::with(&[("report", text)]);
+        let folder = Folder::with_files(&[("report", text)]);
 
         // The targets don't exist, so each report has an error. The second replaces the first.
         for target in ["first.js", "second.js"] {
-            folder.output(&format!("test {target} --junit report"), 2);
-            assert_has(&folder.read("report"), &["<testsuites>", target]);
+            folder.stdout_and_stderr(&format!("test {target} --junit report"), 2);
+            assert_contains_all(&folder.read("report"), &["<testsuites>", target]);
         }
     }
 }
 
 #[test]
 fn save_and_junit_cannot_write_to_the_same_new_file() {
-    let folder = Folder::with(&[("a.js", RAFT)]);
+    let folder = Folder::with_files(&[("a.js", RAFT)]);
     symlink("new", folder.0.path().join("link")).unwrap();
     symlink(".", folder.0.path().join("here")).unwrap();
 
     // All of these paths lead to `new`, which doesn't exist yet.
     for name in ["new", "./new", "link", "here/new"] {
-        let error = folder.output(&format!("test a.js --save new --junit {name}"), 2).1;
-        assert_has(&error, &["two different results"]);
-        assert_eq!(folder.names(), ["a.js", "here", "link"]);
+        let error = folder.stdout_and_stderr(&format!("test a.js --save new --junit {name}"), 2).1;
+        assert_contains_all(&error, &["two different results"]);
+        assert_eq!(folder.file_names(), ["a.js", "here", "link"]);
     }
 }
 
 #[test]
 fn swarm_saves_a_replayable_run_with_or_without_a_program() {
-    let folder = Folder::with(&[("a.js", &votes_twice())]);
+    let folder = Folder::with_files(&[("a.js", &votes_twice())]);
 
     for (search, status) in [("--seeds 0..1", 0), ("--program a.js --most-nodes 3 --first", 1)] {
-        folder.text(&format!("swarm {search} --save run"), status);
-        folder.text("replay run", status);
+        folder.stdout(&format!("swarm {search} --save run"), status);
+        folder.stdout("replay run", status);
     }
 }
 
 #[test]
 fn save_replaces_a_file_atomically_and_keeps_symlinks_and_permissions() {
-    let folder = Folder::with(&[("a", SCRIPT), ("empty", ""), ("trace", TRACE)]);
+    let folder = Folder::with_files(&[("a", SCRIPT), ("empty", ""), ("trace", TRACE)]);
     let path = |name| folder.0.path().join(name);
     let mode = |name| fs::metadata(path(name)).unwrap().permissions().mode() & 0o777;
 
@@ -200,7 +201,7 @@ fn save_replaces_a_file_atomically_and_keeps_symlinks_and_permissions() {
 
     // Save through a dangling symlink, through it again, and over two existing files.
     for name in ["link", "link", "empty", "trace"] {
-        folder.text(&format!("run a --save {name}"), 0);
+        folder.stdout(&format!("run a --save {name}"), 0);
         assert_eq!(folder.read(name), folder.read("new"));
     }
 
@@ -212,22 +213,22 @@ fn save_replaces_a_file_atomically_and_keeps_symlinks_and_permissions() {
     assert_eq!([mode("trace"), mode("new")], [0o640, mode("a")]);
 
     // A failed command changes nothing and leaves no temporary file.
-    folder.text("run missing --save trace", 2);
+    folder.stdout("run missing --save trace", 2);
     assert_eq!(folder.read("trace"), folder.read("new"));
-    assert_eq!(folder.names(), ["a", "empty", "link", "new", "trace"]);
+    assert_eq!(folder.file_names(), ["a", "empty", "link", "new", "trace"]);
 }
 
 #[test]
 fn save_writes_to_dev_stdout_even_if_it_is_redirected_to_a_file() {
-    let folder = Folder::with(&[("a", SCRIPT), ("log", "earlier output\n")]);
+    let folder = Folder::with_files(&[("a", SCRIPT), ("log", "earlier output\n")]);
     let line = "run a --save /dev/stdout";
     let recording_and_summary = ["# Kvorum recording", "1 passed"];
 
     // Stdout is a pipe.
-    assert_has(&folder.text(line, 0), &recording_and_summary);
+    assert_contains_all(&folder.stdout(line, 0), &recording_and_summary);
 
     // Stdout is appended to a file.
     let log = File::options().append(true).open(folder.0.path().join("log")).unwrap();
-    expect_status(folder.command(line).stdout(log).output().unwrap(), 0);
-    assert_has(&folder.read("log"), &recording_and_summary);
+    assert_status(folder.command(line).stdout(log).output().unwrap(), 0);
+    assert_contains_all(&folder.read("log"), &recording_and_summary);
 }

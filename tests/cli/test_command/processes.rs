@@ -7,7 +7,7 @@ use kvorum_process::fault_injection::{self, Plan, Workload};
 use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
 use serde_json::Value;
 
-use super::{Folder, assert_has, suggested};
+use super::{Folder, assert_contains_all, suggested};
 
 /// A key-value node that doesn't replicate, so a cluster of several isn't linearizable.
 /// [`store_node`] fills in `BEFORE` and `TICKS`.
@@ -45,7 +45,7 @@ pub(super) enum Clock {
 /// Creates a folder with [`STORE`] as `node.py`, which runs a line of Python before each request.
 pub(super) fn store_node(clock: Clock, before_each_request: &str) -> Folder {
     let ticks = if matches!(clock, Clock::Simulated) { "True" } else { "False" };
-    Folder::with(&[(
+    Folder::with_files(&[(
         "node.py",
         &STORE.replace("TICKS", ticks).replace("BEFORE", before_each_request),
     )])
@@ -71,7 +71,7 @@ fn a_program_that_asks_for_ticks_runs_in_simulated_time_and_its_failure_is_shrun
     assert_eq!(report["time"], "simulated");
     assert_eq!(report["failure"]["property"], "linearizability");
     assert!(report["failure"]["after"].is_object(), "it wasn't shrunk: {report}");
-    assert_has(&report["failure"]["events"].to_string(), &["` returns: "]);
+    assert_contains_all(&report["failure"]["events"].to_string(), &["` returns: "]);
 
     // The saved run reproduces the violation.
     let open_command = report["open"].as_str().expect("a command");
@@ -87,8 +87,8 @@ fn a_nondeterministic_program_is_rejected_in_simulated_time() {
         'write_ok', 'pid': os.getpid()}";
 
     let (_, errors) = store_node(Clock::Simulated, reply_with_pid)
-        .output("test python3 -S node.py --runs 1 --faults none", 2);
-    assert_has(&errors, &["not deterministic", "add --real-time"]);
+        .stdout_and_stderr("test python3 -S node.py --runs 1 --faults none", 2);
+    assert_contains_all(&errors, &["not deterministic", "add --real-time"]);
 }
 
 #[test]
@@ -100,12 +100,12 @@ fn a_program_runs_in_real_time_without_ticks_or_with_the_real_time_flag() {
         let report = folder.json(&format!("test python3 -S node.py --nodes 3 --seed 1{flag}"), 1);
         assert_eq!([&report["outcome"], &report["time"]], ["failed", "real"]);
         assert_eq!(report["failure"]["property"], "linearizability");
-        assert_has(&report["failure"]["events"].to_string(), &["` returns: "]);
+        assert_contains_all(&report["failure"]["events"].to_string(), &["` returns: "]);
         assert_eq!(report["judgments"]["liveness"]["outcome"], "not-judged");
 
         // The saved trace reproduces the failure.
         assert_eq!(report["open"], "kvorum open storm-1.trace");
-        folder.text("replay storm-1.trace", 1);
+        folder.stdout("replay storm-1.trace", 1);
     }
 }
 
@@ -115,7 +115,7 @@ fn a_real_time_test_does_not_kill_nodes_that_save_no_data() {
     let report = store_node(Clock::Real, "pass").json(&test_with_faults(NO_FAULTS_BUT_KILL), 0);
 
     assert_eq!(report["faults"]["kill"], Value::Null);
-    assert_has(&report["notes"].to_string(), &["No nodes were killed"]);
+    assert_contains_all(&report["notes"].to_string(), &["No nodes were killed"]);
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn a_real_time_test_kills_nodes_if_they_save_data_or_on_request() {
         let report = folder.json(&test_with_faults(faults), 1);
 
         assert!(report["faults"]["kill"].is_u64(), "{report}");
-        assert_has(&report["failure"]["events"].to_string(), &["kill n1", "restart n1"]);
+        assert_contains_all(&report["failure"]["events"].to_string(), &["kill n1", "restart n1"]);
     }
 }
 
@@ -143,19 +143,19 @@ fn a_repeated_protocol_warning_is_printed_once_with_its_count() {
     let files = [("wire.py", include_str!("wire.py")), ("node.py", include_str!("string_code.py"))];
     let test = "test python3 -S node.py --nodes 1 --faults none --time-limit 2 --seed 2";
 
-    let report = Folder::with(&files).text(test, 0);
+    let report = Folder::with_files(&files).stdout(test, 0);
 
     assert_eq!(report.matches("as a string instead of a number").count(), 1, "{report}");
-    assert_has(&report, &["instead of a number. (", " times)\n"]);
+    assert_contains_all(&report, &["instead of a number. (", " times)\n"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_liveness_failure_in_simulated_time_quotes_the_nodes_exception_once() {
     let report =
-        store_node(Clock::Simulated, RAISE_KEY_ERROR).text("test python3 -S node.py --runs 1", 1);
+        store_node(Clock::Simulated, RAISE_KEY_ERROR).stdout("test python3 -S node.py --runs 1", 1);
 
-    assert_has(
+    assert_contains_all(
         &report,
         &["FAILED: liveness was violated", "node.py\", line 6, in answer\n", RAISE_KEY_ERROR],
     );
@@ -179,7 +179,7 @@ async fn a_liveness_failure_in_real_time_quotes_the_nodes_exception() {
         .expect("a possible plan")
         .to_string();
 
-    assert_has(
+    assert_contains_all(
         &report,
         &["liveness: VIOLATED", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],
     );

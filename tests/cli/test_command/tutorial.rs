@@ -18,7 +18,7 @@ fn code_block<'t>(text: &'t str, kind: &str) -> impl Iterator<Item = &'t str> {
 fn assert_section_matches(folder: &Folder, title: &str, status: i32) {
     let (_, section) = TUTORIAL.split_once(title).expect(title);
     let command = section.lines().find_map(|line| line.strip_prefix("    kvorum "));
-    let output = folder.text(command.expect("a command"), status);
+    let output = folder.stdout(command.expect("a command"), status);
     let output = output.replace(env!("CARGO_BIN_EXE_kvorum"), "kvorum");
 
     let mut printed = output.lines();
@@ -34,7 +34,7 @@ fn the_tutorials_commands_print_the_output_that_it_shows() {
         code_block(TUTORIAL, "diff").find_map(|it| it.strip_prefix(sign)).expect("a change")
     });
 
-    let folder = Folder::with(&[("raft.js", &RAFT.replace(right, wrong))]);
+    let folder = Folder::with_files(&[("raft.js", &RAFT.replace(right, wrong))]);
     assert_section_matches(&folder, "## 2. Test it", 1);
 
     // Restore the correct program.

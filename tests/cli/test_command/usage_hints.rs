@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::{fs, io};
 
-use super::{Folder, RAFT, assert_has, expect_status};
+use super::{Folder, RAFT, assert_contains_all, assert_status};
 
 const LAB: &str = include_str!("../../labs/fixed-leader/raft/raft.go");
 const GO_MOD: &str = include_str!("../../labs/fixed-leader/go.mod");
@@ -14,7 +14,7 @@ const LOG: &str = concat!(
 
 #[test]
 fn a_mistaken_command_line_suggests_the_right_flag_or_command() {
-    let folder = Folder::with(&[
+    let folder = Folder::with_files(&[
         ("raft.js", RAFT),
         ("etcd.log", LOG),
         ("journal", LOG),
@@ -50,15 +50,15 @@ fn a_mistaken_command_line_suggests_the_right_flag_or_command() {
         ("test empty/", "`kvorum test python3 raft.py`"),
         ("import -", "/dev/stdin"),
     ] {
-        let (report, error) = folder.output(line, 2);
+        let (report, error) = folder.stdout_and_stderr(line, 2);
         assert!(!error.contains("Node.js"), "{line}: {error}");
-        assert_has(&(report + &error), &[advice]);
+        assert_contains_all(&(report + &error), &[advice]);
     }
 }
 
 #[test]
 fn a_folder_of_logs_gets_an_import_command_that_works() {
-    let folder = Folder::with(&[
+    let folder = Folder::with_files(&[
         ("flat/n1.log", LOG),
         ("flat/journal", LOG),
         ("flat/notes.txt", "the first node is in charge"),
@@ -72,54 +72,60 @@ fn a_folder_of_logs_gets_an_import_command_that_works() {
         ("nested/n1 nested/n2", "import nested/n1/etcd.log nested/n2/etcd.log"),
     ] {
         for wrong_command in ["test", "import"] {
-            let error = folder.output(&format!("{wrong_command} {name}"), 2).1;
-            assert_has(&error, &[&format!("`kvorum {command}`")]);
+            let error = folder.stdout_and_stderr(&format!("{wrong_command} {name}"), 2).1;
+            assert_contains_all(&error, &[&format!("`kvorum {command}`")]);
         }
 
         // The suggested command succeeds.
-        folder.text(command, 0);
+        folder.stdout(command, 0);
     }
 }
 
 #[test]
 fn many_logs_are_suggested_with_a_wildcard() {
     let names = Vec::from_iter((0..12).map(|number| format!("logs/n{number}.log")));
-    let folder = Folder::with(&Vec::from_iter(names.iter().map(|name| (name.as_str(), LOG))));
+    let folder = Folder::with_files(&Vec::from_iter(names.iter().map(|name| (name.as_str(), LOG))));
 
-    assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*.log`"]);
+    assert_contains_all(
+        &folder.stdout_and_stderr("test logs", 2).1,
+        &["`kvorum import logs/*.log`"],
+    );
 
     // The wildcard widens to include a log without the extension.
     fs::write(folder.0.path().join("logs/journal"), LOG).unwrap();
-    assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*`"]);
+    assert_contains_all(&folder.stdout_and_stderr("test logs", 2).1, &["`kvorum import logs/*`"]);
 }
 
 #[test]
 fn importing_a_lab_suggests_testing_it() {
-    let folder = Folder::with(&[("lab/go.mod", GO_MOD), ("lab/raft/raft.go", LAB)]);
+    let folder = Folder::with_files(&[("lab/go.mod", GO_MOD), ("lab/raft/raft.go", LAB)]);
 
     for (arguments, target) in [("lab/", "lab"), (".", "."), ("lab/go.mod lab/raft", "lab/raft")] {
-        let error = folder.output(&format!("import {arguments}"), 2).1;
-        assert_has(&error, &[&format!("`kvorum test {target}`")]);
+        let error = folder.stdout_and_stderr(&format!("import {arguments}"), 2).1;
+        assert_contains_all(&error, &[&format!("`kvorum test {target}`")]);
         assert!(!error.contains("kvorum import"), "{error}");
     }
 
     // If the lab also contains a log, both commands are suggested.
     fs::write(folder.0.path().join("lab/debug.log"), LOG).unwrap();
     let both = ["`kvorum test lab`", "`kvorum import lab/debug.log`"];
-    assert_has(&folder.output("import lab", 2).1, &both);
+    assert_contains_all(&folder.stdout_and_stderr("import lab", 2).1, &both);
 }
 
 #[cfg(unix)]
 #[test]
 fn a_program_that_crashes_at_startup_is_not_blamed_for_lacking_ticks() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
     folder.add_executable("crash", "#!/bin/sh\necho missing library >&2\nexit 1");
 
     // `--runs` needs ticks, but the error reports the crash and suggests dropping the flag.
-    assert_has(&folder.output("test ./crash --runs 3", 2).1, &["exited", "without this flag"]);
+    assert_contains_all(
+        &folder.stdout_and_stderr("test ./crash --runs 3", 2).1,
+        &["exited", "without this flag"],
+    );
 
     // Without the flag, the error quotes the program's stderr.
-    assert_has(&folder.output("test ./crash", 2).1, &["missing library"]);
+    assert_contains_all(&folder.stdout_and_stderr("test ./crash", 2).1, &["missing library"]);
 }
 
 #[test]
@@ -144,19 +150,22 @@ fn loading_a_file_that_is_not_a_dump_explains_how_to_convert_it() {
         // An incomplete record.
         (r#"{"key":"a"}"#, "`value` is missing. Nothing was loaded."),
     ] {
-        assert_has(&Folder::with(&[("data", text)]).output(&load, 2).1, &[advice]);
+        assert_contains_all(
+            &Folder::with_files(&[("data", text)]).stdout_and_stderr(&load, 2).1,
+            &[advice],
+        );
     }
 }
 
 #[test]
 fn printing_completions_to_a_closed_pipe_is_not_an_error() {
     for shell in ["bash", "elvish", "fish", "powershell", "zsh"] {
-        let folder = Folder::with(&[]);
+        let folder = Folder::with_files(&[]);
         let (reader, writer) = io::pipe().unwrap();
         drop(reader);
 
         let output = folder.command(&format!("completions {shell}")).stdout(writer).output();
-        let (_, stderr) = expect_status(output.unwrap(), 0);
+        let (_, stderr) = assert_status(output.unwrap(), 0);
         assert_eq!(stderr, "");
     }
 }

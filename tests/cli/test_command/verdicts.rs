@@ -1,7 +1,7 @@
 //! Verdicts on programs whose clients see nothing wrong at first: lagging followers, stalls and
 //! forbidden steps.
 
-use super::{Folder, RAFT, assert_has};
+use super::{Folder, RAFT, assert_contains_all};
 
 const PRE_VOTE: &str =
     include_str!("../../../crates/js/tests/programs/raft/data/sticky-pre-vote.js");
@@ -12,7 +12,7 @@ const FOLLOWER_COMMIT: &str = "this.commit(node, Math.min(msg.leaderCommit, last
 /// Creates a folder whose `raft.js` is `program` with `old` replaced by `new`.
 fn folder_with_edit(program: &str, old: &str, new: &str) -> Folder {
     assert!(program.contains(old), "{old}");
-    Folder::with(&[("raft.js", &program.replace(old, new))])
+    Folder::with_files(&[("raft.js", &program.replace(old, new))])
 }
 
 fn first_line(report: &str) -> &str {
@@ -24,19 +24,20 @@ fn first_line(report: &str) -> &str {
 fn the_reason_for_an_unchecked_property_covers_all_runs() {
     let store = include_str!("../../../content/programs/store.js");
 
-    let report = Folder::with(&[("store.js", store)]).json("test store.js --runs 3", 0);
+    let report = Folder::with_files(&[("store.js", store)]).json("test store.js --runs 3", 0);
 
     let judgment = &report["judgments"]["acknowledged-writes"];
     assert_eq!(judgment["outcome"], "not-judged");
-    assert_has(&judgment["reason"].to_string(), &["no committed entry was seen"]);
+    assert_contains_all(&judgment["reason"].to_string(), &["no committed entry was seen"]);
 }
 
 #[test]
 fn a_correct_program_with_pre_votes_passes_a_strict_test() {
-    let report = Folder::with(&[("raft.js", PRE_VOTE)]).text("test raft.js --runs 100 --strict", 0);
+    let report =
+        Folder::with_files(&[("raft.js", PRE_VOTE)]).stdout("test raft.js --runs 100 --strict", 0);
 
     assert_eq!(first_line(&report), "ok: no violation was found");
-    assert_has(&report, &["catch-up: holds"]);
+    assert_contains_all(&report, &["catch-up: holds"]);
 }
 
 #[test]
@@ -46,8 +47,8 @@ fn a_follower_that_does_not_commit_every_entry_violates_catch_up() {
         let folder = folder_with_edit(RAFT, FOLLOWER_COMMIT, wrong);
 
         let report =
-            folder.text("test raft.js --runs 1 --nodes 3 --faults none --save run.kvorum", 1);
-        assert_has(
+            folder.stdout("test raft.js --runs 1 --nodes 3 --faults none --save run.kvorum", 1);
+        assert_contains_all(
             first_line(&report),
             &["catch-up was violated", "this follower never commits entry"],
         );
@@ -62,10 +63,13 @@ fn catch_up_is_not_checked_if_followers_never_change_the_guessed_commit_index() 
     // With this name, Kvorum has to guess which field is the commit index.
     let folder = folder_with_edit(&RAFT.replace("commitIndex", "mark"), FOLLOWER_COMMIT, "");
 
-    let report = folder.text("test raft.js --runs 5", 0);
+    let report = folder.stdout("test raft.js --runs 5", 0);
 
     assert_eq!(first_line(&report), "ok: no violation was found; not checked: catch-up");
-    assert_has(&report, &["the program's state never showed a follower committing an entry"]);
+    assert_contains_all(
+        &report,
+        &["the program's state never showed a follower committing an entry"],
+    );
 }
 
 #[test]
@@ -74,9 +78,9 @@ fn a_pre_vote_deadlock_violates_liveness_and_is_not_called_a_split_vote() {
     let folder =
         folder_with_edit(PRE_VOTE, "m.kind !== \"sound\"", "!m.kind.startsWith(\"sound\")");
 
-    let report = folder.text("test raft.js --runs 200", 1);
+    let report = folder.stdout("test raft.js --runs 200", 1);
 
-    assert_has(&report, &["FAILED: liveness was violated", "no node wins an election"]);
+    assert_contains_all(&report, &["FAILED: liveness was violated", "no node wins an election"]);
     assert!(!report.contains("split vote"), "{report}");
 }
 
@@ -88,7 +92,7 @@ fn committing_entries_that_the_leader_has_not_confirmed_violates_safety() {
     let report = folder.json("test raft.js --runs 400", 1);
 
     assert_eq!(report["failure"]["property"], "state-machine-safety");
-    assert_has(&report["wrong_step"].to_string(), &["the leader has not confirmed"]);
+    assert_contains_all(&report["wrong_step"].to_string(), &["the leader has not confirmed"]);
 }
 
 #[test]
@@ -100,16 +104,19 @@ fn a_forbidden_step_is_a_warning_by_default_and_a_failure_with_strict() {
     let step = "Raft forbids a step that was taken in a cluster of 3 nodes: n";
 
     // By default, the test passes with a warning in its first line.
-    assert_has(
-        first_line(&folder.text(test, 0)),
+    assert_contains_all(
+        first_line(&folder.stdout(test, 0)),
         &[&format!("ok: no violation was found, but {step}"), "without saving"],
     );
 
     // With `--strict`, it fails in the text, the JUnit report, and the JSON.
     let strict = format!("{test} --strict --junit result.xml");
-    let report = folder.text(&strict, 1);
-    assert_has(&report, &["because you used --strict"]);
-    assert_has(first_line(&report), &[&format!("FAILED: {step}")]);
-    assert_has(&folder.read("result.xml"), &["failures=\"1\"", "name=\"strict\"><failure"]);
+    let report = folder.stdout(&strict, 1);
+    assert_contains_all(&report, &["because you used --strict"]);
+    assert_contains_all(first_line(&report), &[&format!("FAILED: {step}")]);
+    assert_contains_all(
+        &folder.read("result.xml"),
+        &["failures=\"1\"", "name=\"strict\"><failure"],
+    );
     assert_eq!(folder.json(&strict, 1)["outcome"], "failed");
 }

@@ -8,10 +8,10 @@ use kvorum_practice::{Kind, Problem, ProblemSet, Response};
 use serde_json::Value;
 use thirtyfour::{By, Key};
 
-use super::homework::{link, open, wait_for_link_where};
+use super::homework::{open_from_lessons_dialog, wait_for_link, wait_for_link_where};
 use super::practice::enter_response;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 type TestResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
@@ -89,13 +89,13 @@ async fn save_with_main_button(page: &Page) -> TestResult<String> {
     let label = dialog.find(By::Css(".primary")).await?.text().await?;
 
     page.run_js(CAPTURE_DOWNLOADS).await?;
-    Ok(saved(page, &label).await?)
+    Ok(download_file(page, &label).await?)
 }
 
 /// Goes from the assignment to the hand-in dialog, which must offer nothing but a practice set.
 async fn hand_in_only_set(page: &Page) -> TestResult<PracticeSubmission> {
     page.click("button", "Hand in a solution").await?;
-    let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
+    let answer = Answer::parse(&wait_for_link(page, "Link to your submission", "#answer=").await?)?;
     assert!(page.find_all("combobox", "What to hand in").await?.is_empty());
     Ok(PracticeSubmission::from_answer(&answer).ok_or("not a practice set")??)
 }
@@ -130,11 +130,11 @@ async fn a_challenge_and_a_practice_set_are_solved_in_turn_and_handed_in_togethe
         let file = save_with_main_button(page).await?;
         let names: Vec<_> = answers_in(&file).into_iter().map(|answer| answer.name).collect();
         assert_eq!(names, [ADA, ADA]);
-        Axe::new().judge_both(page, "handing in a whole assignment").await?;
+        Axe::new().assert_no_violations(page, "handing in a whole assignment").await?;
 
         // Both pass when the file's text is pasted into the gradebook.
         page.press_keys(Key::Escape + "").await?;
-        open(page, "Grade submissions").await?;
+        open_from_lessons_dialog(page, "Grade submissions").await?;
         paste(page, "Submission link", &file).await?;
         Ok(page.wait_for_text("2 of 2 submissions passed").await?)
     };
@@ -184,7 +184,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
             page.run_js("return document.querySelector('.practice-number input').value").await?,
             "99"
         );
-        Axe::new().judge_both(page, "a reviewed answer").await?;
+        Axe::new().assert_no_violations(page, "a reviewed answer").await?;
 
         // The first attempt was better, so that's the one to hand in.
         page.click("button", "Back to the assignment").await?;
@@ -265,7 +265,7 @@ async fn renaming_an_assignment_keeps_its_practice_set() -> Outcome {
         page.click("button", "Exit practice").await?;
 
         // The edited assignment differs from the original only in its title.
-        open(page, "Make an assignment").await?;
+        open_from_lessons_dialog(page, "Make an assignment").await?;
         page.click("button", "Edit an existing assignment…").await?;
         paste(page, "Link to edit", &original.to_fragment()).await?;
         page.fill("Assignment title", "Votes").await?;
@@ -279,7 +279,7 @@ async fn renaming_an_assignment_keeps_its_practice_set() -> Outcome {
 
 /// Makes an assignment with two RequestVote problems, and then opens it as a student would.
 async fn make_and_open_week_3(page: &Page) -> Outcome {
-    open(page, "Make an assignment").await?;
+    open_from_lessons_dialog(page, "Make an assignment").await?;
     page.fill("Assignment title", "Week 3").await?;
     page.set_checked("Add a practice set", true).await?;
     for kind in Kind::ALL {
@@ -288,7 +288,8 @@ async fn make_and_open_week_3(page: &Page) -> Outcome {
     page.fill("Number of problems", "2").await?;
     page.wait_for_text("about 4 minutes").await?;
 
-    let made = Assignment::parse(&link(page, "Link to the assignment", "#assignment=").await?)?;
+    let made =
+        Assignment::parse(&wait_for_link(page, "Link to the assignment", "#assignment=").await?)?;
     page.run_js(&format!("location.hash = '{}'", made.to_fragment())).await?;
     Ok(())
 }
@@ -340,7 +341,7 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
         ))
         .await?;
         page.open_app_at(&format!("{}?seed=11", site.url())).await?;
-        open(page, "My assignment").await?;
+        open_from_lessons_dialog(page, "My assignment").await?;
         page.wait_for_text("1 of 3 parts done").await?;
         assert_eq!(answers_in(&save_with_main_button(page).await?), answers_in(SUBMISSIONS));
 

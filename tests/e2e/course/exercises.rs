@@ -12,10 +12,10 @@ use test_support::sweep;
 use thirtyfour::Key;
 
 use super::grading::cli_grades;
-use super::homework::{choose_file, link};
-use crate::code::{HANGS, fits};
+use super::homework::{choose_file, wait_for_link};
+use crate::code::{HANGING_PROGRAM, assert_fits_all_screens};
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 #[tokio::test]
 async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outcome {
@@ -35,8 +35,8 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
             page.click("button", "Hint (3 left)").await?;
             page.wait_for_text_in("group", "Task", "the backup should call").await?;
             page.wait_until_gone("button", "Show all causes").await?;
-            fits(page).await?;
-            Axe::new().judge_both(page, "a stage that has failed").await?;
+            assert_fits_all_screens(page).await?;
+            Axe::new().assert_no_violations(page, "a stage that has failed").await?;
 
             // The student's fix survives a reload and passes the tests.
             page.paste_program(&student_program).await?;
@@ -122,7 +122,8 @@ async fn a_locked_exercise_is_solved_by_keyboard_and_the_students_program_is_han
             page.wait_for_program(&exercise.solution()).await?;
             press_button(page, "Hand in…").await?;
             page.wait_for_text("It passed the tests.").await?;
-            let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
+            let answer =
+                Answer::parse(&wait_for_link(page, "Link to your submission", "#answer=").await?)?;
             assert_eq!(
                 (answer.trial(), answer.watched),
                 (exercise_submission(exercise, student_program).trial(), false)
@@ -146,7 +147,7 @@ async fn a_locked_exercise_is_solved_by_keyboard_and_the_students_program_is_han
             page.run_js(CAPTURE_DOWNLOADS).await?;
             press_button(page, "Hand in…").await?;
             page.wait_for_text("This version hasn't passed the tests yet.").await?;
-            let file = saved(page, "Save all 2 in one file").await?;
+            let file = download_file(page, "Save all 2 in one file").await?;
             let exercises = file.lines().map(|link| Answer::parse(link).ok()?.stage());
             assert_eq!(exercises.collect::<Vec<_>>(), [Some(exercise), Some(&EXERCISES[1])]);
             Ok(())
@@ -209,7 +210,7 @@ async fn programs_get_the_same_grades_in_the_app_as_from_kvorum_grade() -> Outco
         exercise_submission(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
         exercise_submission(backup, "({ oops"),
         exercise_submission(backup, &backup.start()),
-        exercise_submission(store, HANGS),
+        exercise_submission(store, HANGING_PROGRAM),
     ];
     // Each of these takes seconds, in the app and again in `kvorum grade`.
     if sweep::is_full() {

@@ -6,7 +6,7 @@ use kvorum_practice::{Misconception, Problem, Response};
 use thirtyfour::By;
 
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 const CANVAS_SHEET: &str = "\
 Student,ID,SIS User ID,SIS Login ID,Section,Quiz (76),Homework (77)
@@ -105,10 +105,10 @@ async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> 
         page.wait_for_text_in("group", "Your sheet", "can't tell which column").await?;
         page.select_option("Column for the grades", "Homework (77)").await?;
         page.run_js(CAPTURE_DOWNLOADS).await?;
-        let sheet = saved(page, "Save filled-in sheet").await?;
+        let sheet = download_file(page, "Save filled-in sheet").await?;
         assert!(sheet.starts_with("Student,ID,SIS User ID,SIS Login ID,Section,Homework (77)\n"));
         assert_eq!(sheet.lines().last(), Some("\"Li, Ben\",12,,ben@example.org,A,60"));
-        Axe::new().judge_both(page, "a gradebook with a sheet").await?;
+        Axe::new().assert_no_violations(page, "a gradebook with a sheet").await?;
 
         // Undoing the acceptance takes the points away again.
         click_first(page, "[aria-label^='Undo:']").await?;

@@ -8,7 +8,7 @@ use kvorum_course::{Answer, CHALLENGES, Challenge, Entry, task_title, try_soluti
 use serde_json::{Value, json};
 use test_support::sweep;
 
-use super::homework::{choose_file, open};
+use super::homework::{choose_file, open_from_lessons_dialog};
 use crate::binary;
 use crate::looks::axe::Axe;
 
@@ -41,7 +41,7 @@ async fn a_class_csv_gets_the_same_grades_in_the_app_as_from_kvorum_grade() -> O
     let mut rows = Value::Null;
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            open(page, "Grade submissions").await?;
+            open_from_lessons_dialog(page, "Grade submissions").await?;
             choose_file(page, "class.csv", &class_csv()).await?;
             page.wait_for_text_in("dialog", "Grade submissions", "140 of 200 submissions passed")
                 .await?;
@@ -51,7 +51,7 @@ async fn a_class_csv_gets_the_same_grades_in_the_app_as_from_kvorum_grade() -> O
                 .map(row => [row.cells[0].firstChild.data, row.cells[1].innerText,
                     row.cells[2].firstChild.data])";
             rows = page.run_js(read).await?;
-            Axe::new().judge_both(page, "the grades of a class").await?;
+            Axe::new().assert_no_violations(page, "the grades of a class").await?;
 
             // A submission's run can be opened from its row.
             page.click("button", "Watch Person 1").await?;
@@ -162,7 +162,7 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
                 };
                 for way in sweep::sample(2, ways) {
                     if way == USE_FILE_PICKER {
-                        open(page, "Grade submissions").await?;
+                        open_from_lessons_dialog(page, "Grade submissions").await?;
                         page.find("dialog", "Grade submissions").await?;
                     }
                     page.run_js(way).await?;

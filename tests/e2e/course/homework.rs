@@ -13,13 +13,13 @@ use super::grading::cli_grades;
 use crate::looks::axe::Axe;
 
 /// Opens the *Lessons* dialog and clicks `item` in it.
-pub(crate) async fn open(page: &Page, item: &str) -> WebDriverResult<()> {
+pub(crate) async fn open_from_lessons_dialog(page: &Page, item: &str) -> WebDriverResult<()> {
     page.click("button", "Lessons").await?;
     page.click("button", item).await
 }
 
 /// Waits until the field called `name` holds a link that contains `mark`, and returns the link.
-pub(crate) async fn link(page: &Page, name: &str, mark: &str) -> WebDriverResult<String> {
+pub(crate) async fn wait_for_link(page: &Page, name: &str, mark: &str) -> WebDriverResult<String> {
     wait_for_link_where(page, name, |link| link.contains(mark)).await
 }
 
@@ -60,7 +60,7 @@ async fn build_challenge(page: &Page) -> WebDriverResult<(u32, String)> {
     let old_leader = page.wait_for_leader_except(&[]).await?;
 
     // A challenge without a start is rejected, and the reason is in view.
-    open(page, "Build a challenge").await?;
+    open_from_lessons_dialog(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
     page.wait_for_text_in(
         "dialog",
@@ -78,7 +78,7 @@ async fn build_challenge(page: &Page) -> WebDriverResult<(u32, String)> {
     page.click("button", "Play").await?;
     let new = page.fast_forward(page.wait_for_leader_except(&[old_leader])).await?;
     page.click("button", "Pause").await?;
-    open(page, "Build a challenge").await?;
+    open_from_lessons_dialog(page, "Build a challenge").await?;
     page.click("button", "Use this moment as the goal").await?;
     page.set_checked(&format!("n{new} is the leader (new since the start)"), true).await?;
     page.fill("Title", "Somebody else").await?;
@@ -86,7 +86,7 @@ async fn build_challenge(page: &Page) -> WebDriverResult<(u32, String)> {
 
     // The draft survives a reload and passes the check.
     page.reload().await?;
-    open(page, "Build a challenge").await?;
+    open_from_lessons_dialog(page, "Build a challenge").await?;
     page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.click("button", "Check and finish").await?;
     page.wait_for_text_in(
@@ -95,7 +95,8 @@ async fn build_challenge(page: &Page) -> WebDriverResult<(u32, String)> {
         "The challenge works, and your solution takes 1 action.",
     )
     .await?;
-    let link = link(page, "Link to an assignment with this challenge", "#assignment=").await?;
+    let link =
+        wait_for_link(page, "Link to an assignment with this challenge", "#assignment=").await?;
     Ok((old_leader, link))
 }
 
@@ -113,14 +114,14 @@ async fn a_custom_challenge_is_built_assigned_solved_handed_in_and_graded() -> O
                 panic!("the file of the challenge is in the link");
             };
 
-            open(page, "Make an assignment").await?;
+            open_from_lessons_dialog(page, "Make an assignment").await?;
             page.fill("Assignment title", "Week 1").await?;
             page.fill("Note", "Until Friday").await?;
             page.set_checked(LESSONS[0].title(), true).await?;
             choose_file(page, "own.kvorum", &text).await?;
             page.wait_for_text_in("list", "Your own files", "Somebody else").await?;
             (old_leader, assignment) =
-                (leader, link(page, "Link to the assignment", "#assignment=").await?);
+                (leader, wait_for_link(page, "Link to the assignment", "#assignment=").await?);
             Ok(())
         })
         .await?;
@@ -151,7 +152,7 @@ async fn a_custom_challenge_is_built_assigned_solved_handed_in_and_graded() -> O
             page.click("button", "Hand in a solution").await?;
             page.wait_for_text_in("dialog", "Hand in a solution", "You solved “Somebody else”")
                 .await?;
-            assert_eq!(link(page, "Link to your submission", "#answer=").await?, answer);
+            assert_eq!(wait_for_link(page, "Link to your submission", "#answer=").await?, answer);
             Ok(())
         })
         .await?;
@@ -204,7 +205,7 @@ async fn progress_can_be_imported_exported_and_deleted_after_confirmation() -> O
         r#"{"kvorum_progress":1,"lessons":{"split-vote":{"step":3,"done":true}},"challenges":{}}"#;
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            open(page, "Progress as a file").await?;
+            open_from_lessons_dialog(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 0 lessons").await?;
 
             // A truncated file is rejected.
@@ -221,7 +222,7 @@ async fn progress_can_be_imported_exported_and_deleted_after_confirmation() -> O
             )
             .await?;
             page.reload().await?;
-            open(page, "Progress as a file").await?;
+            open_from_lessons_dialog(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;
 
             // The exported file is identical to the imported one.
@@ -258,7 +259,7 @@ async fn the_homework_dialogs_have_no_accessibility_violations() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             let (_, assignment) = build_challenge(page).await?;
-            axe.judge_both(page, "a challenge that is built").await?;
+            axe.assert_no_violations(page, "a challenge that is built").await?;
             page.press_keys(Key::Escape + "").await?;
 
             for (item, dialog) in [
@@ -267,16 +268,16 @@ async fn the_homework_dialogs_have_no_accessibility_violations() -> Outcome {
                 ("Grade submissions", "Grade submissions"),
                 ("Progress as a file", "Your progress"),
             ] {
-                open(page, item).await?;
+                open_from_lessons_dialog(page, item).await?;
                 page.find("dialog", dialog).await?;
-                axe.judge_both(page, dialog).await?;
+                axe.assert_no_violations(page, dialog).await?;
                 page.press_keys(Key::Escape + "").await?;
                 page.wait_until_gone("dialog", dialog).await?;
             }
 
             page.open_app_at(&assignment).await?;
             page.find("dialog", "Somebody else").await?;
-            axe.judge_both(page, "an assignment").await
+            axe.assert_no_violations(page, "an assignment").await
         })
         .await
 }

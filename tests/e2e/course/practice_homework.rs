@@ -9,9 +9,9 @@ use kvorum_practice::Kind;
 use thirtyfour::Key;
 
 use super::assignments::answer_votes;
-use super::homework::open;
+use super::homework::open_from_lessons_dialog;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 /// All local files share one storage, so each person gets a new browser.
 const NEW_PROFILE: Window = Window { needs_fresh_browser: true, ..Window::LAPTOP };
@@ -23,7 +23,7 @@ const SET: &str = "Practice: Handle RequestVote (4 problems)";
 async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
     let scenario = async |teacher: &Page| {
         // The teacher assigns four RequestVote problems, after trying a number that's too large.
-        open(teacher, "Make an assignment").await?;
+        open_from_lessons_dialog(teacher, "Make an assignment").await?;
         teacher.fill("Assignment title", "Week 3").await?;
         teacher.set_checked("Add a practice set", true).await?;
         teacher.wait_for_text("homework rather than exams").await?;
@@ -52,7 +52,7 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         teacher.wait_for_text("week-3.html: this file was used as your assignment").await?;
         teacher.wait_for_text_in("group", "Students", "2 of 4 correct").await?;
         teacher.wait_for_text_in("group", "Grades", "Not passed: the set wasn't finished").await?;
-        let table = saved(teacher, "Save gradebook as CSV").await?;
+        let table = download_file(teacher, "Save gradebook as CSV").await?;
         assert!(table.contains(&format!("\n{NAME},0,,0,2 of 4 correct,0.5\n")), "{table}");
         Ok(())
     };
@@ -78,7 +78,7 @@ async fn solve_as_student(address: &str) -> Result<String, Box<dyn Error + Send 
         // Under a different name, the app offers to switch back to the earlier work.
         student.fill("Your name", "Ada").await?;
         student.wait_for_text("This browser also has work by “Ada Okafor”").await?;
-        Axe::new().judge_both(student, "an assignment with a practice set").await?;
+        Axe::new().assert_no_violations(student, "an assignment with a practice set").await?;
         student.click("button", "Switch to that name").await?;
         student.wait_for_text_in("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
@@ -89,7 +89,7 @@ async fn solve_as_student(address: &str) -> Result<String, Box<dyn Error + Send 
         student.click("button", "That work is mine").await?;
         student.wait_for_text("Your practice set will be handed in as “Ada Okafor”").await?;
         student.run_js(CAPTURE_DOWNLOADS).await?;
-        submission = saved(student, "Save as file").await?;
+        submission = download_file(student, "Save as file").await?;
         Ok(())
     };
     NEW_PROFILE.open_at(address, scenario).await?;

@@ -5,7 +5,7 @@ use kvorum_course::{Assignment, LECTURE_PLANS, walkthrough_fragment};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-use super::homework::link;
+use super::homework::wait_for_link;
 
 /// Two questions. The second answer to each is the correct one.
 const QUIZ: &str = "# Majorities\n#\n#id majorities\n#chapter mine\ncluster 3 seed 7\n\
@@ -101,7 +101,7 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
             page.wait_for_text_in("dialog", "Homework", "This link works only on this computer.")
                 .await?;
             assert!(page.find_all("img", QR_CODE).await?.is_empty());
-            let local = link(page, "Link to the homework", "#assignment=").await?;
+            let local = wait_for_link(page, "Link to the homework", "#assignment=").await?;
             assert_eq!(Assignment::parse(&local).ok(), Some(plan.assignment()));
 
             // Page Down closes the dialog and reopens it. With a public address, it has a QR code.
@@ -110,7 +110,7 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
             page.run_js("localStorage.setItem('kvorum-home', 'example.org/k/')").await?;
             page.press_keys(Key::PageDown + "").await?;
             page.find("img", QR_CODE).await?;
-            let public = link(page, "Link to the homework", "#assignment=").await?;
+            let public = wait_for_link(page, "Link to the homework", "#assignment=").await?;
             assert!(public.starts_with("https://example.org/k/#assignment="), "{public}");
             Ok(())
         })

@@ -9,16 +9,16 @@ use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 
 use super::exercises::press_button;
-use super::homework::{choose_file, link, open, wait_for_link_where};
+use super::homework::{choose_file, open_from_lessons_dialog, wait_for_link, wait_for_link_where};
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 #[tokio::test]
 async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             // The teacher assigns two challenges and locks their solutions.
-            open(page, "Make an assignment").await?;
+            open_from_lessons_dialog(page, "Make an assignment").await?;
             page.set_checked("One copy is not enough", true).await?;
             page.set_checked("Two nodes believe they lead", true).await?;
             let minutes = |id| Entry::named(id).map_or(0, Entry::minutes);
@@ -38,9 +38,9 @@ async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() ->
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
             page.click("button", "Hint (2 left)").await?;
             page.submit_palette_command("kill n2").await?;
-            open(page, "Hand in a solution").await?;
+            open_from_lessons_dialog(page, "Hand in a solution").await?;
             page.wait_for_text("You haven't solved “Two nodes believe they lead” yet").await?;
-            let answer = link(page, "Link to your submission", "#answer=").await?;
+            let answer = wait_for_link(page, "Link to your submission", "#answer=").await?;
             assert!(Answer::parse(&answer)?.minutes.is_some());
             page.press_keys(Key::Escape + "").await?;
 
@@ -56,7 +56,7 @@ async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() ->
 /// Grades a class in which two students handed in the same failed attempt and one handed in
 /// nothing.
 async fn check_gradebook(page: &Page, answer: &str, assignment: &str) -> Outcome {
-    open(page, "Grade submissions").await?;
+    open_from_lessons_dialog(page, "Grade submissions").await?;
     let table = format!("Name;Link\nAda;{answer}\nBob;{answer}\nCleo;\n");
     choose_file(page, "stuck.csv", &table).await?;
 
@@ -67,7 +67,7 @@ async fn check_gradebook(page: &Page, answer: &str, assignment: &str) -> Outcome
     // A truncated assignment link is reported.
     page.fill("Assignment link (to count only assigned tasks)", &assignment[..80]).await?;
     page.wait_for_text("This link is damaged").await?;
-    Axe::new().judge_both(page, "the desk").await?;
+    Axe::new().assert_no_violations(page, "the desk").await?;
 
     // The most common mistake opens the run in which the student killed n2.
     page.click("button", "Show this mistake: Two nodes believe they lead").await?;
@@ -158,13 +158,13 @@ async fn a_worksheet_is_saved_with_or_without_its_answer_key() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.run_js(CAPTURE_DOWNLOADS).await?;
-            open(page, "Printable worksheets").await?;
+            open_from_lessons_dialog(page, "Printable worksheets").await?;
             page.select_option("Lesson", "Stale read").await?;
 
             // Both versions have three questions, but only the key marks the correct answers.
             let mut file = String::new();
             for (button, marked_answers) in [("Save worksheet", 0), ("Save with answer key", 3)] {
-                file = saved(page, button).await?;
+                file = download_file(page, button).await?;
                 let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
                 let sheet = Document::parse_with_options(&file, options)?;
                 let count = |class| {
@@ -173,7 +173,7 @@ async fn a_worksheet_is_saved_with_or_without_its_answer_key() -> Outcome {
                 assert!(file.contains("<h1>Stale read</h1>"));
                 assert_eq!((count("question"), count("right")), (3, marked_answers));
             }
-            Axe::new().judge_both(page, "sheets to print").await?;
+            Axe::new().assert_no_violations(page, "sheets to print").await?;
 
             // The saved answer key opens on its own and fits the width of a phone.
             let path = files::output_path("sheet.html");
@@ -185,7 +185,7 @@ async fn a_worksheet_is_saved_with_or_without_its_answer_key() -> Outcome {
                 page.run_js("return document.documentElement.scrollWidth <= 390").await?,
                 true
             );
-            Axe::new().judge_both(page, "a sheet").await
+            Axe::new().assert_no_violations(page, "a sheet").await
         })
         .await
 }

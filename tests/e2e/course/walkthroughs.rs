@@ -8,9 +8,9 @@ use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-use super::homework::{link, open};
+use super::homework::{open_from_lessons_dialog, wait_for_link};
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 /// A caption with markup, quotes, and non-ASCII text, all of which must survive every export.
 const CAPTION: &str = "<script>document.title = \"x\"</script> 五个节点 & 'Oslo'";
@@ -33,7 +33,7 @@ async fn press_after_step(page: &Page, key: Key) -> WebDriverResult<()> {
 
 /// Records three steps (an election, a write, and a failover), and edits their captions.
 async fn record_and_edit(page: &Page) -> Outcome {
-    open(page, "Record a walkthrough").await?;
+    open_from_lessons_dialog(page, "Record a walkthrough").await?;
     page.wait_for_text_in("region", "Recording", "Do something to the cluster").await?;
     let old_leader = page.wait_for_leader_except(&[]).await?;
     page.click("button", "Set").await?;
@@ -73,7 +73,7 @@ async fn record_and_edit(page: &Page) -> Outcome {
     page.fill("Answer 2 for step 3", "Another node").await?;
     page.click("radio", "Answer 2 for step 3 is correct").await?;
     page.fill("Feedback on answer 1 for step 3", "A majority is still running.").await?;
-    Axe::new().judge_both(page, "the editor of a talk").await
+    Axe::new().assert_no_violations(page, "the editor of a talk").await
 }
 
 /// Opens the saved deck, and checks its title and that the right arrow key shows the next slide.
@@ -102,7 +102,7 @@ async fn a_recorded_walkthrough_plays_after_a_reload_from_its_link_and_as_a_deck
 
             // The walkthrough is stored, and it keeps its step after a reload.
             page.reload().await?;
-            open(page, "Monday").await?;
+            open_from_lessons_dialog(page, "Monday").await?;
             wait_for_step(page, 1, "Monday").await?;
             press_after_step(page, Key::PageDown).await?;
             wait_for_step(page, 2, CAPTION).await?;
@@ -118,20 +118,20 @@ async fn a_recorded_walkthrough_plays_after_a_reload_from_its_link_and_as_a_deck
             // Only the saved file includes the private note. The link doesn't.
             page.run_js(CAPTURE_DOWNLOADS).await?;
             page.click_menu_item("Share…").await?;
-            let link = link(page, "Link", "#talk=").await?;
+            let link = wait_for_link(page, "Link", "#talk=").await?;
             let shared = walkthrough_from_link(&link).expect("a talk")?;
             assert!(shared.contains(CAPTION) && !shared.contains("Only for me"), "{shared}");
             assert!(shared.contains("#feedback A majority is still running."), "{shared}");
-            assert!(saved(page, "Save as file").await?.contains("#note Only for me"));
+            assert!(download_file(page, "Save as file").await?.contains("#note Only for me"));
 
             // The SVG and the deck escape the caption's markup.
-            let picture = saved(page, "Save the step as SVG").await?;
+            let picture = download_file(page, "Save the step as SVG").await?;
             assert!(
                 Document::parse(&picture)?
                     .descendants()
                     .any(|it| it.has_tag_name("text") && it.text() == Some(CAPTION))
             );
-            let deck = saved(page, "Save the deck").await?;
+            let deck = download_file(page, "Save the deck").await?;
             let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
             let parsed = Document::parse_with_options(&deck, options)?;
             assert_eq!(parsed.descendants().filter(|it| it.has_tag_name("section")).count(), 5);
@@ -192,7 +192,7 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
 
             // Move the last step to the top, where there's no leader to kill, and remove it. Then
             // undo all three edits.
-            open(page, "Edit “Takeover”").await?;
+            open_from_lessons_dialog(page, "Edit “Takeover”").await?;
             page.click("button", "Move up: step 3").await?;
             page.wait_for_focus("button", "Move up: step 2").await?;
             page.press_keys(Key::Enter + "").await?;
@@ -216,10 +216,11 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
             page.click("button", "Close").await?;
 
             // An assignment includes the walkthrough without its private notes.
-            open(page, "Make an assignment").await?;
+            open_from_lessons_dialog(page, "Make an assignment").await?;
             page.set_checked("Takeover", true).await?;
-            let assignment =
-                Assignment::parse(&link(page, "Link to the assignment", "#assignment=").await?)?;
+            let assignment = Assignment::parse(
+                &wait_for_link(page, "Link to the assignment", "#assignment=").await?,
+            )?;
             assert!(matches!(
                 &assignment.parts[..],
                 [Part::Own(text)] if text.contains("A pause.") && !text.contains("#note")
@@ -227,7 +228,7 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
             page.click("button", "Close").await?;
 
             // A built-in lesson can be copied and presented as a walkthrough.
-            open(page, "Edit a copy").await?;
+            open_from_lessons_dialog(page, "Edit a copy").await?;
             wait_for_caption(page, 1, "").await?;
             page.click("button", "Present").await?;
             wait_for_step(page, 1, "One copy is not enough (my copy)").await?;

@@ -10,7 +10,7 @@ use thirtyfour::error::WebDriverResult;
 use super::servers::{ClassServer, Proxy};
 use crate::course::homework::choose_file;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 #[tokio::test]
 async fn participants_follow_the_host_and_take_part_until_the_class_ends() -> Outcome {
@@ -116,11 +116,11 @@ async fn check_poll(host: &Page, anna: &Page, ben: &Page) -> Outcome {
     host.fill("Answers, one per line", "n1\n* n2").await?;
     host.click("button", "Ask").await?;
     host.wait_until_gone("dialog", "Class").await?;
-    axe.judge_both(host, "a question to the class").await?;
+    axe.assert_no_violations(host, "a question to the class").await?;
 
     // Anna answers with a click, and Ben with a key.
     anna.click("button", "n1").await?;
-    axe.judge_both(anna, "an answer to the host").await?;
+    axe.assert_no_violations(anna, "an answer to the host").await?;
     host.wait_for_text("1 of 2 have answered").await?;
     ben.press_keys("2").await?;
     host.wait_for_text("2 of 2 have answered").await?;
@@ -130,7 +130,7 @@ async fn check_poll(host: &Page, anna: &Page, ben: &Page) -> Outcome {
     for page in [host, anna, ben] {
         page.wait_for_text_in("list", "How the class answered", "✓ n2").await?;
     }
-    axe.judge_both(anna, "the answers of the class").await?;
+    axe.assert_no_violations(anna, "the answers of the class").await?;
 
     // Once the question is removed, the host can ask another.
     host.click("button", "Remove the question").await?;
@@ -207,7 +207,7 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
                     host.run_js(CAPTURE_DOWNLOADS).await?;
                     host.click("button", "Class 1").await?;
                     host.click("button", "End the class").await?;
-                    let csv = saved(host, "Yes, end it for everyone").await?;
+                    let csv = download_file(host, "Yes, end it for everyone").await?;
                     for line in [",1,How many may fail?,One,false,1,1\n", ",Two,true,0,1\n"] {
                         assert!(csv.contains(line), "{csv}");
                     }
@@ -426,7 +426,7 @@ async fn a_participant_sees_the_hosts_blackboard_with_only_the_revealed_answers(
         host.click("button", "Reveal: Who can win?").await?;
         phone.wait_for_text_in("region", "Who can win?", "leader, (a), (c) and (d).").await?;
         assert_eq!(phone.text_of("region", "Can this happen?").await?.trim(), "Can this happen?");
-        Axe::new().judge_both(phone, "the board of the host").await?;
+        Axe::new().assert_no_violations(phone, "the board of the host").await?;
 
         // The phone follows the host to a cluster with these logs, and back.
         host.click("button", "Load into a cluster").await?;

@@ -12,9 +12,9 @@ use thirtyfour::error::WebDriverResult;
 use thirtyfour::{By, Key};
 
 use super::servers::ClassServer;
-use crate::course::homework::{choose_file, link, open};
+use crate::course::homework::{choose_file, open_from_lessons_dialog, wait_for_link};
 use crate::looks::axe::Axe;
-use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 /// All local files share one storage, so each person gets a new browser.
 const NEW_PROFILE: Window = Window { needs_fresh_browser: true, ..Window::LAPTOP };
@@ -106,7 +106,7 @@ async fn the_standalone_file_works_without_any_network_requests() -> Outcome {
 async fn homework_can_be_assigned_solved_and_graded_using_only_files() -> Outcome {
     let story = async |teacher: &Page| {
         // The teacher saves an assignment with one challenge as a file.
-        open(teacher, "Make an assignment").await?;
+        open_from_lessons_dialog(teacher, "Make an assignment").await?;
         teacher.fill("Assignment title", TITLE).await?;
         choose_file(teacher, "down.kvorum", CHALLENGE).await?;
         teacher.wait_for_text("Kvorum is running from a local file").await?;
@@ -127,7 +127,7 @@ async fn homework_can_be_assigned_solved_and_graded_using_only_files() -> Outcom
         teacher.wait_for_text("2 of 2 submissions passed").await?;
         choose_file(teacher, "week-3.html", &handout).await?;
         teacher.wait_for_text("1 of 2 submissions passed").await?;
-        let csv = saved(teacher, "Save gradebook as CSV").await?;
+        let csv = download_file(teacher, "Save gradebook as CSV").await?;
         assert!(csv.contains("\nAda,1,"), "{csv}");
 
         // A dropped HTML file becomes the assignment, so Ada has solved one of its two parts.
@@ -167,7 +167,7 @@ async fn solve_as_student(address: &str) -> Outcome<String> {
         student.click("button", "Hand in a solution").await?;
         student.fill("Your name", "Ada").await?;
         student.run_js(CAPTURE_DOWNLOADS).await?;
-        submission = saved(student, "Save as file").await?;
+        submission = download_file(student, "Save as file").await?;
         Ok(())
     };
     NEW_PROFILE.open_at(address, story).await?;
@@ -225,22 +225,22 @@ async fn shared_links_warn_that_they_are_local_until_a_public_url_is_set() -> Ou
         server.close_invitation(host).await?;
         host.submit_palette_command("Share").await?;
         host.wait_for_text_in("dialog", "Share this run", WARNING).await?;
-        Axe::new().judge_both(host, "a local link").await?;
+        Axe::new().assert_no_violations(host, "a local link").await?;
         handout = save_as_web_page(host).await?;
 
         // A public URL removes the warning, and is used for links and embedding.
         host.click_element(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
         host.fill("Public URL to use in all links", "example.org/k/").await?;
         host.wait_until_text_gone(WARNING).await?;
-        link(host, "Link", PUBLIC_URL).await?;
+        wait_for_link(host, "Link", PUBLIC_URL).await?;
         host.click("button", "Embed…").await?;
-        link(host, "HTML to paste into your page", PUBLIC_URL).await?;
+        wait_for_link(host, "HTML to paste into your page", PUBLIC_URL).await?;
 
         // It's remembered after a reload, and applies to the blackboard too.
         host.reload().await?;
         host.submit_palette_command("Figure 6").await?;
         host.click("button", "Link to this board…").await?;
-        link(host, "Link (answers hidden)", &format!("{PUBLIC_URL}?logs=")).await?;
+        wait_for_link(host, "Link (answers hidden)", &format!("{PUBLIC_URL}?logs=")).await?;
         Ok(())
     };
     Window::LAPTOP.open_at(&server.seeded_host_url(), story).await?;

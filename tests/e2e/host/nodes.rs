@@ -38,7 +38,7 @@ async fn the_example_raft_programs_recover_from_a_crash_and_a_partition() -> Out
                     page.click("button", "Inspect n1").await?;
                     page.wait_for_text_in("group", "Process output", "starts in term 0").await?;
                     page.click("button", "Pause").await?;
-                    Axe::new().judge_both(page, "a Raft in Python").await?;
+                    Axe::new().assert_no_violations(page, "a Raft in Python").await?;
                 }
                 Ok(())
             })
@@ -142,7 +142,7 @@ async fn a_non_raft_program_is_shown_with_its_messages_and_errors() -> Outcome {
             // A message's card shows its JSON, with any HTML as plain text.
             hold_gossip_message(page).await?;
             page.wait_for_text(r#"{"type": "gossip", "news": "<b>bold</b>"}"#).await?;
-            Axe::new().judge_both(page, "the card of a program's message").await?;
+            Axe::new().assert_no_violations(page, "the card of a program's message").await?;
 
             // The recipient's log output appears once the message is delivered.
             page.click("button", "Duplicate").await?;

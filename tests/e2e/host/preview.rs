@@ -7,7 +7,7 @@ use driver::{Outcome, Page, Site, Window};
 use kvorum_course::{ANSWER_MARK, Answer, Assignment, Part};
 
 use super::handout::CHALLENGE;
-use crate::course::homework::link;
+use crate::course::homework::wait_for_link;
 
 static HOMEWORK: LazyLock<String> = LazyLock::new(|| {
     let parts = vec![Part::Own(CHALLENGE.into())];
@@ -67,7 +67,7 @@ async fn in_a_sandbox_a_submission_can_be_copied_and_is_not_reported_as_saved() 
             // The link is a complete submission.
             page.click("button", "Copy link").await?;
             page.wait_for_text("Copied the link.").await?;
-            let submission = link(page, "Link to your submission", ANSWER_MARK).await?;
+            let submission = wait_for_link(page, "Link to your submission", ANSWER_MARK).await?;
             assert!(
                 Answer::parse(&submission).is_ok_and(|submission| submission.run.digest.is_some())
             );

@@ -45,7 +45,7 @@ impl Axe {
     }
 
     /// Asserts that axe finds nothing on the page as it is: light, and in the full sweep also dark.
-    pub(crate) async fn judge_both(&self, page: &Page, state: &str) -> Outcome {
+    pub(crate) async fn assert_no_violations(&self, page: &Page, state: &str) -> Outcome {
         self.inject(page).await?;
         let schemes = [(ColorScheme::Light, "faults"), (ColorScheme::Dark, "contrast")];
         for (scheme, function) in sweep::sample(2, schemes) {

@@ -20,7 +20,7 @@ pub(crate) const CAPTURE_DOWNLOADS: &str = "
     };";
 
 /// Clicks `button` and returns the file that it downloads. Run `CAPTURE_DOWNLOADS` first.
-pub(crate) async fn saved(page: &Page, button: &str) -> WebDriverResult<String> {
+pub(crate) async fn download_file(page: &Page, button: &str) -> WebDriverResult<String> {
     page.run_js("window.saved = null").await?;
     page.click("button", button).await?;
     page.wait_until("the file", async || {
@@ -49,7 +49,7 @@ async fn a_run_exports_as_valid_csv_edn_html_svg_and_png() -> Outcome {
             page.run_console_command("set color \"light, blue\" &").await?;
             open_export_options(page).await?;
 
-            let table = saved(page, "Save Events as a table").await?;
+            let table = download_file(page, "Save Events as a table").await?;
             let mut reader = csv::Reader::from_reader(table.as_bytes());
             let rows: Vec<[String; 5]> = reader.deserialize().map(Result::unwrap).collect();
             let has_event = |text: &str| rows.iter().any(|[.., event]| event.contains(text));
@@ -58,22 +58,22 @@ async fn a_run_exports_as_valid_csv_edn_html_svg_and_png() -> Outcome {
                 "{table}"
             );
 
-            let history = saved(page, "Save Client history").await?;
+            let history = download_file(page, "Save Client history").await?;
             let line = edn::read_string(&history).expect("EDN").to_string();
             assert!(line.contains(":value \"light, blue\""), "{history}");
             page.wait_for_text("Saved as kvorum-5-nodes-seed-42-color.edn.").await?;
 
-            let html = saved(page, "Save Storyboard").await?;
+            let html = download_file(page, "Save Storyboard").await?;
             let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
             Document::parse_with_options(&html, options).expect("well-formed");
             assert!(html.contains("n2 is killed"), "{html}");
 
-            let svg = saved(page, "Save Cluster as SVG").await?;
+            let svg = download_file(page, "Save Cluster as SVG").await?;
             Document::parse(&svg).expect("XML");
 
             // The PNG is drawn in the browser, so this checks that the content security policy
             // allows it.
-            let png = saved(page, "Save Cluster as PNG").await?;
+            let png = download_file(page, "Save Cluster as PNG").await?;
             assert!(png.starts_with("data:image/png;base64,") && png.len() > 20_000);
             page.wait_for_text("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
             Ok(())
@@ -96,9 +96,9 @@ async fn each_view_exports_as_an_image_and_the_run_as_a_gif() -> Outcome {
                     select.dispatchEvent(new Event('change', {{ bubbles: true }}));"
                 ))
                 .await?;
-                let svg = saved(page, &format!("Save {view} as SVG")).await?;
+                let svg = download_file(page, &format!("Save {view} as SVG")).await?;
                 Document::parse(&svg).expect("XML");
-                let png = saved(page, &format!("Save {view} as PNG")).await?;
+                let png = download_file(page, &format!("Save {view} as PNG")).await?;
                 assert!(png.starts_with("data:image/png;base64,") && png.len() > 5_000, "{view}");
             }
 
@@ -109,7 +109,7 @@ async fn each_view_exports_as_an_image_and_the_run_as_a_gif() -> Outcome {
                 select.dispatchEvent(new Event('change', { bubbles: true }));",
             )
             .await?;
-            let gif = saved(page, "Save animation as GIF").await?;
+            let gif = download_file(page, "Save animation as GIF").await?;
             assert!(gif.starts_with("GIF89a"));
 
             // The browser's own decoder finds 30 frames of 800 by 600 pixels.

@@ -3,7 +3,7 @@
 use driver::{Outcome, Window};
 use thirtyfour::Key;
 
-use super::exports::{CAPTURE_DOWNLOADS, saved};
+use super::exports::{CAPTURE_DOWNLOADS, download_file};
 
 /// A trace in which n2 votes for both n1 and n3 in term 1, so that both become leaders.
 const TWO_LEADERS: &str = include_str!("../../observed/two_leaders.trace");
@@ -51,9 +51,9 @@ async fn a_trace_can_be_exported_and_shared_as_a_link() -> Outcome {
             let field = page.find("textbox", "Link").await?;
             let link = field.prop("value").await?.unwrap_or_default();
             page.run_js("document.querySelector('.save-as summary').click()").await?;
-            let events = saved(page, "Save Events as text").await?;
+            let events = download_file(page, "Save Events as text").await?;
             assert!(events.ends_with("n2 has voted for both n1 and n3 in term 1.\n"), "{events}");
-            assert!(saved(page, "Save Cluster as SVG").await?.contains("myraft 0.1"));
+            assert!(download_file(page, "Save Cluster as SVG").await?.contains("myraft 0.1"));
 
             // The link opens the trace at its violation.
             page.load_url("about:blank").await?;

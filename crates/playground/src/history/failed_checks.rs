@@ -92,7 +92,7 @@ impl Check {
 
 #[cfg(test)]
 mod tests {
-    use crate::tests::driver::{act, pass, play_script, seek};
+    use crate::tests::driver::{playground_after_script, run_command, run_for_millis, seek};
     use crate::{Playground, failed_checks};
 
     /// n1 returns with an entry 2 from term 1, while the leader has entries 2 and 3 from term 2.
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_rejection_lasts_until_the_next_append_and_returns_after_rewinding() {
-        let mut playground = play_script(DIVERGED);
+        let mut playground = playground_after_script(DIVERGED);
         let steps = [
             // n1 has no entry 3.
             (15, vec![(1, 3, 2, None)]),
@@ -123,7 +123,7 @@ mod tests {
         // No check has failed at the start of the run.
         let mut seen = vec![(1_000, Vec::new())];
         for (millis, expected) in steps {
-            pass(&mut playground, millis);
+            run_for_millis(&mut playground, millis);
             assert_eq!(checks(&playground), expected);
             seen.push((playground.now().as_micros(), expected));
         }
@@ -139,10 +139,10 @@ mod tests {
     fn a_rejection_ends_when_the_leader_or_the_follower_dies() {
         // n3 is the leader, and n1 is the follower that rejected its entries.
         for line in ["kill n3", "kill n1"] {
-            let mut playground = play_script(DIVERGED);
+            let mut playground = playground_after_script(DIVERGED);
             assert_eq!(checks(&playground).len(), 1);
 
-            act(&mut playground, line);
+            run_command(&mut playground, line);
             assert_eq!(checks(&playground), []);
         }
     }
@@ -150,13 +150,13 @@ mod tests {
     #[test]
     fn a_rejection_caused_by_reordered_messages_is_not_shown() {
         // Under this much load, AppendEntries messages often overtake each other.
-        let mut playground = play_script(
+        let mut playground = playground_after_script(
             "cluster 5 seed 1\ntimeout n1\nwait leader\nclients 8 keys 5 writes 100% every 1ms\n",
         );
 
         let mut has_rejected = false;
         for _ in 0..300 {
-            pass(&mut playground, 1);
+            run_for_millis(&mut playground, 1);
             assert_eq!(checks(&playground), []);
 
             has_rejected |= playground.lines(0).filter_map(crate::LogLine::fact).any(|fact| {

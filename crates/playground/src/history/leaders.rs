@@ -104,7 +104,7 @@ impl Leaders {
 mod tests {
     use expect_test::expect;
 
-    use crate::tests::driver::play_script;
+    use crate::tests::driver::playground_after_script;
 
     const ELECTED: &str = "cluster 5 seed 1\ntimeout n1\nwait leader\n";
 
@@ -112,7 +112,7 @@ mod tests {
     fn only_the_death_of_a_leader_is_a_headline() {
         // n2 is a follower. n1 is the leader when it first dies, but not after its restart.
         let script = format!("{ELECTED}kill n2\nkill n1\nrestart n1\nkill n1\n");
-        let playground = play_script(&script);
+        let playground = playground_after_script(&script);
 
         let deaths = playground.sentences(0).filter(|sentence| sentence.text.contains("is killed"));
         assert_eq!(
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn a_committed_no_op_is_described_differently_from_a_write() {
-        let playground = play_script(&format!("{ELECTED}wait 200ms\nset a one\n"));
+        let playground = playground_after_script(&format!("{ELECTED}wait 200ms\nset a one\n"));
 
         let plain = playground.sentences(0).map(|sentence| sentence.plain);
         let commits: Vec<_> = plain.filter(|sentence| sentence.starts_with("Entry")).collect();

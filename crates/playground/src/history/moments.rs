@@ -51,13 +51,13 @@ fn write_label(command: &Command) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use crate::LogLine;
-    use crate::tests::driver::play_script;
+    use crate::tests::driver::playground_after_script;
 
     #[test]
     fn elections_writes_and_faults_are_named() {
         let script = "cluster 5 seed 1\ntimeout n1\nwait leader\nset city Thiruvananthapuram\n\
             get city\nkill n2\npartition n2\nheal\n";
-        let playground = play_script(script);
+        let playground = playground_after_script(script);
 
         // The read gets no label, and the long value is truncated.
         let names: Vec<String> =

@@ -304,28 +304,31 @@ mod tests {
     use kvorum_script::Question;
 
     use super::*;
-    use crate::tests::driver::{act, go, pass, play_script, playing, seek};
+    use crate::tests::driver::{
+        apply_and_wait, playground_after_script, real_time_playground, run_command, run_for_millis,
+        seek,
+    };
     use crate::{Input, Playground};
 
     /// A cluster in which a node that lacks a committed entry is elected leader.
     fn run_that_violates_leader_completeness() -> Playground {
-        let mut playground = playing(3, 5);
-        pass(&mut playground, 600);
-        act(&mut playground, "rule election-restriction off");
+        let mut playground = real_time_playground(3, 5);
+        run_for_millis(&mut playground, 600);
+        run_command(&mut playground, "rule election-restriction off");
 
         // A follower misses a write.
         let leader = playground.view().summary.leader.unwrap();
         let behind = leader.0 % 3 + 1;
-        act(&mut playground, &format!("kill n{behind}"));
-        act(&mut playground, "set color blue");
-        pass(&mut playground, 400);
+        run_command(&mut playground, &format!("kill n{behind}"));
+        run_command(&mut playground, "set color blue");
+        run_for_millis(&mut playground, 400);
 
         // It returns after the leader has died, and wins an election.
-        act(&mut playground, &format!("kill {leader}"));
-        act(&mut playground, &format!("restart n{behind}"));
-        pass(&mut playground, 300);
-        act(&mut playground, &format!("timeout n{behind}"));
-        pass(&mut playground, 1_000);
+        run_command(&mut playground, &format!("kill {leader}"));
+        run_command(&mut playground, &format!("restart n{behind}"));
+        run_for_millis(&mut playground, 300);
+        run_command(&mut playground, &format!("timeout n{behind}"));
+        run_for_millis(&mut playground, 1_000);
         playground
     }
 
@@ -363,7 +366,7 @@ mod tests {
         let last_chance = first_too_late - 1;
 
         // The bisection finds the same event, and pauses there.
-        go(&mut playground, Input::Bisect(property)).unwrap();
+        apply_and_wait(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
         assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(last_chance));
         expect![""].assert_eq(&found.text);
@@ -371,16 +374,16 @@ mod tests {
         assert!(playground.run().violation().is_none() && !playground.is_playing());
 
         // Once the violation has been explained, the explanation is available at the start too...
-        go(&mut playground, Input::Seek(end.at)).unwrap();
-        go(&mut playground, Input::Why(Question::Broken(property))).unwrap();
+        apply_and_wait(&mut playground, Input::Seek(end.at)).unwrap();
+        apply_and_wait(&mut playground, Input::Why(Question::Broken(property))).unwrap();
         let at_the_end = playground.explanation().unwrap();
         seek(&mut playground, 0);
-        go(&mut playground, Input::Why(Question::Broken(property))).unwrap();
+        apply_and_wait(&mut playground, Input::Why(Question::Broken(property))).unwrap();
         assert_eq!(playground.explanation().unwrap().answer, at_the_end.answer);
         assert_eq!(playground.instant().events, 0, "asking doesn't seek");
 
         // ...and so is the turning point.
-        go(&mut playground, Input::Bisect(property)).unwrap();
+        apply_and_wait(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
         expect![""].assert_eq(&found.text);
     }
@@ -388,15 +391,15 @@ mod tests {
     /// Bisects `property`, asserts that the playground stays where it was, and returns the message.
     fn bisect_without_seeking(playground: &mut Playground, property: &'static str) -> String {
         let before = playground.instant();
-        go(playground, Input::Bisect(property)).unwrap();
+        apply_and_wait(playground, Input::Bisect(property)).unwrap();
         assert_eq!(playground.instant(), before);
         playground.turning_point().unwrap().text.clone()
     }
 
     #[test]
     fn a_property_that_holds_has_no_turning_point() {
-        let mut playground = playing(3, 5);
-        pass(&mut playground, 600);
+        let mut playground = real_time_playground(3, 5);
+        run_for_millis(&mut playground, 600);
 
         let message = bisect_without_seeking(&mut playground, "one-vote");
         assert_eq!(message, "one-vote holds at this point.");
@@ -406,7 +409,7 @@ mod tests {
     fn a_violation_with_all_rules_on_has_no_turning_point() {
         // A fast clock breaks a lease even though no rule is off.
         let script = include_str!("../../../../tests/data/scripts/lease-fast-clock.kvorum");
-        let mut playground = play_script(script);
+        let mut playground = playground_after_script(script);
 
         let message = bisect_without_seeking(&mut playground, "lease-safety");
         expect![""].assert_eq(&message);

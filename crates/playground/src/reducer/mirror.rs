@@ -133,7 +133,7 @@ pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Opt
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::driver::{advance, playing};
+    use crate::tests::driver::{advance, real_time_playground};
     use crate::{Input, MirrorUpdate, Playground, Problem};
 
     fn run_and_position_updates(source: &Playground) -> [Input; 2] {
@@ -150,7 +150,7 @@ mod tests {
 
     /// A source that has played for a second, and its mirror.
     fn source_and_mirror() -> (Playground, Playground) {
-        let mut source = playing(3, 1);
+        let mut source = real_time_playground(3, 1);
         for _ in 0..100 {
             advance(&mut source, 10);
         }

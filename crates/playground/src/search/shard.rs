@@ -364,7 +364,7 @@ fn parse_size(words: &[&str]) -> Option<Size> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::driver::{advance, opened};
+    use crate::tests::driver::{advance, open_in_new_playground};
     use crate::view::{MarkKind, MarkView};
     use crate::{Input, Playground};
 
@@ -396,7 +396,7 @@ mod tests {
         assert!(line.starts_with(&start), "{line}");
 
         // It plays from its beginning and pauses where the property breaks.
-        let mut playground = opened(find.archive().unwrap());
+        let mut playground = open_in_new_playground(find.archive().unwrap());
         assert!(playground.now() < find.at && playground.is_playing());
         playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
         advance(&mut playground, 100);

@@ -10,12 +10,12 @@ fn committed_data_is_shown_even_if_no_running_node_has_applied_it() {
     play_for_millis(&mut playground, 1_000);
 
     // Kill the leader right after it commits a write.
-    act(&mut playground, "set city Rome");
+    run_command(&mut playground, "set city Rome");
     let committed = |playground: &Playground| playground.view().committed.unwrap();
     while committed(&playground).len == 0 {
         playground.apply(Input::Step).unwrap();
     }
-    act(&mut playground, "kill leader");
+    run_command(&mut playground, "kill leader");
 
     let after_kill = committed(&playground);
     assert_eq!(*after_kill.entries, [("city".to_string(), "Rome".to_string())]);
@@ -26,9 +26,9 @@ fn committed_data_is_shown_even_if_no_running_node_has_applied_it() {
     assert_eq!((committed(&playground).len, committed(&playground).lagging), (1, Vec::new()));
 
     // A lost disk may take committed data with it.
-    act(&mut playground, "wipe n1");
-    act(&mut playground, "kill all");
-    act(&mut playground, "restart n2");
+    run_command(&mut playground, "wipe n1");
+    run_command(&mut playground, "kill all");
+    run_command(&mut playground, "restart n2");
     assert_eq!(committed(&playground).len, 0);
 }
 
@@ -38,7 +38,7 @@ fn a_message_that_is_too_fast_to_read_has_no_label() {
     play_for_millis(&mut playground, 1_000);
 
     // Step until the write is on its way to both followers, labeled with its index, 2.
-    act(&mut playground, "set color blue");
+    run_command(&mut playground, "set color blue");
     let append_labels = |playground: &Playground| {
         let motion = playground.motion();
         let appends = motion.messages.into_iter().filter(|message| message.shape == Shape::Append);
@@ -67,7 +67,7 @@ fn a_request_trace_lists_each_hop_of_a_redirected_write() {
     let follower = (1..=3).map(NodeId).find(|id| *id != leader).unwrap();
 
     // At first, the trace includes hops that haven't happened yet.
-    act(&mut playground, &format!("set color blue via {follower}"));
+    run_command(&mut playground, &format!("set color blue via {follower}"));
     let sent = &playground.view().request_traces[0];
     assert!(sent.answer.is_none());
     assert!(sent.hops.iter().any(|hop| hop.at.is_none()), "some are ahead");
@@ -84,7 +84,7 @@ fn a_request_trace_lists_each_hop_of_a_redirected_write() {
 fn a_request_trace_counts_down_the_copies_that_it_needs_for_a_majority() {
     let mut playground = Playground::new(5, 1);
     play_for_millis(&mut playground, 1_000);
-    act(&mut playground, "add n6");
+    run_command(&mut playground, "add n6");
 
     // Collect the labels of the hop that waits for a majority, once every millisecond.
     let mut labels = Vec::new();
@@ -110,7 +110,7 @@ const CRASH_SCRIPT: &str = "cluster 3 seed 1\ntimeout n1\nwait leader\nset a one
 
 #[test]
 fn a_dead_node_shows_the_log_on_its_disk() {
-    let view = driver::play_script(CRASH_SCRIPT).view();
+    let view = driver::playground_after_script(CRASH_SCRIPT).view();
 
     let dead = &view.nodes[0];
     assert_eq!((dead.status, dead.role), (Status::Down, None));
@@ -126,7 +126,7 @@ fn a_dead_node_shows_the_log_on_its_disk() {
 fn a_wiped_node_shows_an_empty_log() {
     let script = format!("{CRASH_SCRIPT}wipe n1\n");
 
-    let view = driver::play_script(&script).view();
+    let view = driver::playground_after_script(&script).view();
 
     assert!(view.nodes[0].log.is_empty());
 }
@@ -135,7 +135,7 @@ fn a_wiped_node_shows_an_empty_log() {
 /// once.
 #[test]
 fn a_node_shows_why_it_is_blocked_until_the_cause_is_gone() {
-    let mut playground = driver::play_script(
+    let mut playground = driver::playground_after_script(
         "cluster 3 seed 25\ntimeout n1\nwait leader\nset a one\nwait agree\nwipe n3\nrestart n3\n\
          wait 400ms\n",
     );
@@ -155,18 +155,18 @@ fn a_node_shows_why_it_is_blocked_until_the_cause_is_gone() {
     assert_eq!(times_logged(&playground), 1);
 
     // A new leader finds out what n3 really has.
-    act(&mut playground, "transfer n2");
+    run_command(&mut playground, "transfer n2");
     play_for_millis(&mut playground, 300);
     assert_eq!([0, 1, 2].map(|node| blocked_reason(&playground, node)), [None, None, None]);
 
     // n1 is blocked for as long as it's isolated.
-    act(&mut playground, "partition n1 | n2 n3");
+    run_command(&mut playground, "partition n1 | n2 n3");
     play_for_millis(&mut playground, 1_000);
     let alone = "n1 can't be elected because n2 and n3 are unreachable. It can get 1 of the 2 \
                  votes it needs (§5.2).";
     assert_eq!(blocked_reason(&playground, 0).as_deref(), Some(alone));
 
-    act(&mut playground, "heal");
+    run_command(&mut playground, "heal");
     play_for_millis(&mut playground, 500);
     assert_eq!(blocked_reason(&playground, 0), None);
 }
@@ -175,7 +175,7 @@ fn a_node_shows_why_it_is_blocked_until_the_cause_is_gone() {
 fn a_killed_learner_is_still_shown_as_a_learner() {
     let script =
         "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\nkill n4\n";
-    let nodes = driver::play_script(script).view().nodes;
+    let nodes = driver::playground_after_script(script).view().nodes;
 
     let learners: Vec<NodeId> =
         nodes.iter().filter(|node| node.is_learner).map(|node| node.id).collect();
@@ -186,11 +186,11 @@ fn a_killed_learner_is_still_shown_as_a_learner() {
 fn a_leader_that_another_has_replaced_is_shown_as_old() {
     let mut playground = Playground::new(3, 1);
     // Without check-quorum, n1 won't step down when it's cut off.
-    act(&mut playground, "rule check-quorum off");
-    act(&mut playground, "timeout n1");
+    run_command(&mut playground, "rule check-quorum off");
+    run_command(&mut playground, "timeout n1");
     play_for_millis(&mut playground, 300);
 
-    act(&mut playground, "partition n1 | n2 n3");
+    run_command(&mut playground, "partition n1 | n2 n3");
     play_for_millis(&mut playground, 1_000);
 
     let roles: Vec<_> = playground.view().nodes.iter().filter_map(|node| node.role).collect();
@@ -203,10 +203,10 @@ fn a_partition_shows_its_sides() {
     let mut playground = Playground::new(5, 1);
     assert!(playground.view().sides.is_empty());
 
-    act(&mut playground, "partition n1 n2 | n3 n4 n5");
+    run_command(&mut playground, "partition n1 n2 | n3 n4 n5");
     assert_eq!(playground.view().sides, [vec![1, 2], vec![3, 4, 5]]);
 
-    act(&mut playground, "heal");
+    run_command(&mut playground, "heal");
     assert!(playground.view().sides.is_empty());
 }
 
@@ -215,11 +215,11 @@ fn a_run_with_a_switched_rule_stays_marked_as_modified() {
     let mut playground = Playground::new(3, 1);
     assert_eq!(playground.view().summary.modified, RaftDeviation::No);
 
-    act(&mut playground, "rule step-down off");
+    run_command(&mut playground, "rule step-down off");
     let off = RaftDeviation::Rules("step-down off".to_string());
     assert_eq!(playground.view().summary.modified, off);
 
-    act(&mut playground, "rule step-down on");
+    run_command(&mut playground, "rule step-down on");
     assert_eq!(playground.view().summary.modified, RaftDeviation::Before);
 }
 
@@ -255,7 +255,7 @@ fn an_addition_to_the_papers_raft_is_not_a_modification() {
 fn the_summary_names_both_leaders_of_the_same_term() {
     let mut playground = Playground::new(3, 7);
     // Without this rule, two candidates can win the same term.
-    act(&mut playground, "rule majority-quorum off");
+    run_command(&mut playground, "rule majority-quorum off");
     play_for_millis(&mut playground, 2_000);
 
     let summary = playground.view().summary;
@@ -267,8 +267,8 @@ fn the_summary_names_both_leaders_of_the_same_term() {
 #[test]
 fn a_violation_pauses_playback_and_is_named_in_the_summary() {
     let mut playground = Playground::new(5, 1);
-    act(&mut playground, "rule consistency-check off");
-    act(&mut playground, "clients 5 keys 2 writes 80% every 5ms");
+    run_command(&mut playground, "rule consistency-check off");
+    run_command(&mut playground, "clients 5 keys 2 writes 80% every 5ms");
 
     play_for_millis(&mut playground, 3_000);
     assert!(!playground.is_playing());

@@ -9,11 +9,11 @@ fn curl_commands_in_the_console_get_the_same_responses_as_over_http() {
     let mut playground = Playground::new(5, 3);
     play_for_millis(&mut playground, 500);
 
-    act(&mut playground, r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#);
+    run_command(&mut playground, r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#);
     play_for_millis(&mut playground, 500);
-    act(&mut playground, r#"curl "http://localhost:8080/get?key=myKey""#);
+    run_command(&mut playground, r#"curl "http://localhost:8080/get?key=myKey""#);
     play_for_millis(&mut playground, 500);
-    act(&mut playground, r#"curl "http://localhost:8080/get?key=other""#);
+    run_command(&mut playground, r#"curl "http://localhost:8080/get?key=other""#);
     play_for_millis(&mut playground, 500);
 
     let output = playground.console(0).filter(|line| line.kind != ConsoleKind::Input);
@@ -48,11 +48,11 @@ fn an_invalid_command_reports_an_error_and_leaves_the_cluster_unchanged() {
     let mut playground = Playground::new(3, 1);
     let before = playground.run().cluster().digest();
 
-    let problem = types(&mut playground, "kill n9").unwrap_err();
+    let problem = try_command(&mut playground, "kill n9").unwrap_err();
     assert_eq!(problem.to_string(), "there is no node n9");
 
     // The value is missing.
-    let problem = types(&mut playground, "set k").unwrap_err();
+    let problem = try_command(&mut playground, "set k").unwrap_err();
     expect![""].assert_eq(&problem.to_string());
 
     assert_eq!(playground.run().cluster().digest(), before);

@@ -12,7 +12,7 @@ use crate::view::Speed;
 use crate::{Archive, Input, Playground, Problem};
 
 /// Creates a playground that plays in real time.
-pub(crate) fn playing(nodes: u32, seed: u64) -> Playground {
+pub(crate) fn real_time_playground(nodes: u32, seed: u64) -> Playground {
     let mut playground = Playground::new(nodes, seed);
     playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
     playground
@@ -24,14 +24,14 @@ pub(crate) fn advance(playground: &mut Playground, millis: u64) {
 }
 
 /// Plays for `millis` of real time, and then pauses.
-pub(crate) fn pass(playground: &mut Playground, millis: u64) {
+pub(crate) fn run_for_millis(playground: &mut Playground, millis: u64) {
     playground.apply(Input::Play).unwrap();
     (0..millis).for_each(|_| advance(playground, 1));
     playground.apply(Input::Pause).unwrap();
 }
 
 /// Applies an input that may take a while, and waits for it to finish.
-pub(crate) fn go(playground: &mut Playground, input: Input) -> Result<(), Problem> {
+pub(crate) fn apply_and_wait(playground: &mut Playground, input: Input) -> Result<(), Problem> {
     playground.apply(input)?;
     while playground.progress().is_some() {
         playground.apply(Input::Advance(RealTime::from_millis(16)))?;
@@ -41,33 +41,33 @@ pub(crate) fn go(playground: &mut Playground, input: Input) -> Result<(), Proble
 
 /// Goes to an instant, given in microseconds.
 pub(crate) fn seek(playground: &mut Playground, micros: u64) {
-    go(playground, Input::Seek(Time::from_micros(micros))).unwrap();
+    apply_and_wait(playground, Input::Seek(Time::from_micros(micros))).unwrap();
 }
 
 /// Opens a run in another playground.
-pub(crate) fn opened(archive: impl Into<Archive>) -> Playground {
-    let mut playground = playing(3, 1);
-    go(&mut playground, Input::Open(Box::new(archive.into()))).unwrap();
+pub(crate) fn open_in_new_playground(archive: impl Into<Archive>) -> Playground {
+    let mut playground = real_time_playground(3, 1);
+    apply_and_wait(&mut playground, Input::Open(Box::new(archive.into()))).unwrap();
     playground
 }
 
 /// Types a line or a script into the console.
-pub(crate) fn types(playground: &mut Playground, text: &str) -> Result<(), Problem> {
+pub(crate) fn try_command(playground: &mut Playground, text: &str) -> Result<(), Problem> {
     playground.apply(Input::Console(text.to_string()))
 }
 
 /// Types a line into the console, and panics if it's rejected.
-pub(crate) fn act(playground: &mut Playground, line: &str) {
-    types(playground, line).unwrap();
+pub(crate) fn run_command(playground: &mut Playground, line: &str) {
+    try_command(playground, line).unwrap();
 }
 
 /// The actions of the branch that is shown, as commands.
-pub(crate) fn commands(playground: &Playground) -> Vec<String> {
+pub(crate) fn recorded_commands(playground: &Playground) -> Vec<String> {
     playground.recording().actions.iter().map(|timed| timed.action.to_string()).collect()
 }
 
 /// Everything that is shown, except the numbers of sentences and the console.
-pub(crate) fn shown(
+pub(crate) fn visible_state(
     playground: &Playground,
 ) -> (Instant, Digest, Vec<String>, Spacetime, Operations) {
     let sentences = playground.sentences(0).map(|sentence| sentence.text).collect();
@@ -77,14 +77,14 @@ pub(crate) fn shown(
 
 /// Plays a script to its end as a user would, and pauses there. Its expectations are tested
 /// elsewhere.
-pub(crate) fn play_script(script: &str) -> Playground {
+pub(crate) fn playground_after_script(script: &str) -> Playground {
     let lines = parse_script(script).unwrap();
     let mut lines = lines.into_iter().flat_map(|(_, command)| match command {
         Command::Repeat(repeat) => repeat.all().cloned().collect(),
         command => vec![command],
     });
     let Some(Command::Cluster(cluster_config, _)) = lines.next() else { panic!("no cluster") };
-    let mut playground = playing(cluster_config.nodes, cluster_config.seed);
+    let mut playground = real_time_playground(cluster_config.nodes, cluster_config.seed);
     playground.apply(Input::Pause).unwrap();
     for command in lines {
         match command {

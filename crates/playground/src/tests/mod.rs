@@ -11,7 +11,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 
 use super::*;
-use crate::tests::driver::{act, advance, types};
+use crate::tests::driver::{advance, run_command, try_command};
 use crate::view::{
     AnswerKind, ConsoleKind, RaftDeviation, RoleView, Safety, Shape, Status, ViolationSummary,
 };

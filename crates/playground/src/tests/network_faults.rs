@@ -47,7 +47,7 @@ fn a_link_with_its_own_settings_is_listed() {
     let mut playground = Playground::new(3, 1);
     assert_eq!(playground.view().links, []);
 
-    act(&mut playground, "link n1 -> n3 latency 100ms loss 20%");
+    run_command(&mut playground, "link n1 -> n3 latency 100ms loss 20%");
 
     let links = playground.view().links;
     let seen: Vec<_> =
@@ -63,11 +63,11 @@ fn everything_that_chaos_breaks_can_be_repaired() {
     assert_eq!(playground.repairs(), []);
 
     // Run ten seconds of chaos, whose level is in parts per million, and degrade a link too.
-    act(&mut playground, "chaos 100%");
+    run_command(&mut playground, "chaos 100%");
     assert_eq!(playground.view().network.chaos, 1_000_000);
     play_for_millis(&mut playground, 10_000);
-    act(&mut playground, "link n1 -> n2 loss 50%");
-    act(&mut playground, "chaos off");
+    run_command(&mut playground, "link n1 -> n2 loss 50%");
+    run_command(&mut playground, "chaos off");
     assert_eq!(playground.view().network.chaos, 0);
     assert_ne!(playground.repairs(), [], "ten seconds of it leave something broken");
 

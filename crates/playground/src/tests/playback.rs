@@ -83,7 +83,7 @@ fn at_unbounded_speed_a_frame_runs_a_fixed_number_of_events_or_skips_idle_time()
 
     // Kill every node, and let the remaining events drain.
     for node in 1..=3 {
-        act(&mut playground, &format!("kill n{node}"));
+        run_command(&mut playground, &format!("kill n{node}"));
     }
     for _ in 0..5 {
         advance(&mut playground, 16);

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{BASELINE, Folder, RAFT, assert_has, read_all_files};
+use super::{BASELINE, Folder, RAFT, assert_contains_all, read_all_files};
 
 fn lab_with_compile_error() -> Folder {
     Folder::with_lab("elections", &[("raft1/calls.go", "votes := 1", "votes := one")])
@@ -13,7 +13,7 @@ fn lab_with_compile_error() -> Folder {
 fn a_compile_error_is_shown_with_its_position() {
     let (_, error) = lab_with_compile_error().variant_output("test .", BASELINE, 2);
 
-    assert_has(&error, &["\n./calls.go:19:11: undefined: one\n"]);
+    assert_contains_all(&error, &["\n./calls.go:19:11: undefined: one\n"]);
 }
 
 #[test]
@@ -31,14 +31,14 @@ fn a_mistaken_command_line_is_explained_instead_of_a_compile_error() {
         ("test python3 raft.py --part A", "--part only applies to a folder"),
     ] {
         let (_, error) = folder.variant_output(arguments, BASELINE, 2);
-        assert_has(&error, &[expected_error]);
+        assert_contains_all(&error, &[expected_error]);
     }
 }
 
 #[test]
 #[ignore = "needs Go"]
 fn a_wasm_file_that_kvorum_did_not_build_is_rejected() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::with_files(&[]);
 
     // An empty module, a module with a truncated section, and a text file.
     for (bytes, expected_error) in [
@@ -49,7 +49,7 @@ fn a_wasm_file_that_kvorum_did_not_build_is_rejected() {
         fs::write(folder.0.path().join("other.wasm"), bytes).unwrap();
 
         let (_, error) = folder.variant_output("test other.wasm", BASELINE, 2);
-        assert_has(&error, &[expected_error]);
+        assert_contains_all(&error, &[expected_error]);
     }
 }
 
@@ -64,7 +64,7 @@ fn junit_does_not_overwrite_any_file_of_the_lab() {
     for file in ["src/raft/persister.go", "src/raft/raft_test.go", "src/go.mod", "link"] {
         let (_, error) =
             folder.variant_output(&format!("test src/raft --junit {file}"), BASELINE, 2);
-        assert_has(&error, &["won't be overwritten"]);
+        assert_contains_all(&error, &["won't be overwritten"]);
     }
 
     assert_eq!(read_all_files(root), before);
@@ -82,13 +82,13 @@ fn a_missing_or_outdated_go_toolchain_is_explained() {
             .env("PATH", folder.0.path())
             .output()
             .unwrap();
-        super::expect_status(output, 2).1
+        super::assert_status(output, 2).1
     };
 
-    assert_has(&error(), &["needs Go 1.24 or later to build this folder, but found none"]);
+    assert_contains_all(&error(), &["needs Go 1.24 or later to build this folder, but found none"]);
 
     folder.add_executable("go", "#!/bin/sh\necho go1.22.5");
-    assert_has(&error(), &["but found go1.22.5"]);
+    assert_contains_all(&error(), &["but found go1.22.5"]);
 }
 
 #[test]
@@ -135,7 +135,7 @@ esac"#;
         let mut command = folder.variant_command("test src", download_error);
         let output = command.env("PATH", folder.0.path()).env("GOTOOLCHAIN", setting).output();
 
-        let (_, error) = super::expect_status(output.unwrap(), 2);
-        assert_has(&error, &[words]);
+        let (_, error) = super::assert_status(output.unwrap(), 2);
+        assert_contains_all(&error, &[words]);
     }
 }

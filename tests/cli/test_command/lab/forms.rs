@@ -5,7 +5,7 @@ use std::fs;
 use std::sync::OnceLock;
 
 use super::variants::{HELPER, WITH_FORMER_LEADER, WITH_OWN_TYPES, WITH_TERMS};
-use super::{BASELINE, Folder, RAFT, assert_has, lab_with_elections};
+use super::{BASELINE, Folder, RAFT, assert_contains_all, lab_with_elections};
 
 /// Copies the lab that [`WITH_TERMS`] describes. The first caller compiles it for the others.
 fn lab_with_terms() -> Folder {
@@ -77,7 +77,7 @@ fn a_failure_notes_an_even_cluster_size() {
 
     // The "half" variant takes half of the votes for a majority.
     let report = folder.variant_text("test . --part A --runs 50 --nodes 4", "half", 1);
-    assert_has(&report, &["this run has 4 nodes, but the lab's own tests use only odd"]);
+    assert_contains_all(&report, &["this run has 4 nodes, but the lab's own tests use only odd"]);
 
     // A failure with 3 nodes has no such note.
     let report = folder.variant_text("test . --part A --runs 50 --nodes 3", "vote", 1);
@@ -93,7 +93,7 @@ fn pre_votes_and_renamed_vote_rpcs_are_checked_without_false_alarms() {
     for variant in ["pre-vote", "can-vote", "agreed"] {
         let report = folder.variant_text("test . --part A --runs 8", variant, 0);
 
-        assert_has(&report, &["one-vote: holds"]);
+        assert_contains_all(&report, &["one-vote: holds"]);
         assert!(!report.contains("forbids"), "{report}");
     }
 }
@@ -109,7 +109,7 @@ fn a_lost_call_returns_within_30_ms_if_dropped_and_7_seconds_if_partitioned() {
     for (fault, range) in [("drop", "0 30"), ("partition", "2600 7000")] {
         let test = format!("test . --part A --runs 300 --faults {fault}");
         let report = folder.variant_text(&test, &format!("lost {range}"), 1);
-        assert_has(&report, &["panic: in time: true"]);
+        assert_contains_all(&report, &["panic: in time: true"]);
     }
 }
 
@@ -120,7 +120,7 @@ fn an_rpc_handler_that_takes_an_interface_is_an_error_not_a_failure() {
 
     let (_, error) = folder.variant_output("test . --runs 1", "any", 2);
 
-    assert_has(&error, &["not understand this lab: Raft.TakeAny takes an interface"]);
+    assert_contains_all(&error, &["not understand this lab: Raft.TakeAny takes an interface"]);
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn a_liveness_failure_shows_where_the_goroutines_are_waiting() {
     let report = folder.variant_text("test . --part A --runs 20", "shy", 1);
 
     let sleep = folder.line_containing("raft1/raft.go", "time.Sleep(");
-    assert_has(&report, &[&format!("n2's goroutines are waiting in {sleep} (sleep)")]);
+    assert_contains_all(&report, &[&format!("n2's goroutines are waiting in {sleep} (sleep)")]);
 }
 
 #[test]
@@ -187,7 +187,7 @@ fn committing_an_old_entry_by_counting_replicas_is_a_wrong_step() {
     // This is the bug from Figure 8 of the paper.
     let report = lab_with_terms().variant_text("test . --part B --runs 2", "lagging figure-8", 0);
 
-    assert_has(&report, &["by counting copies"]);
+    assert_contains_all(&report, &["by counting copies"]);
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn leftover_entries_past_the_end_of_the_log_cause_no_false_alarm() {
     let report = lab_with_terms().variant_text("test . --part D --runs 5", "leftover", 0);
 
     assert!(report.contains("can't interpret `log`") && !report.contains("forbids"), "{report}");
-    assert_has(&report, &["state-machine-safety: holds"]);
+    assert_contains_all(&report, &["state-machine-safety: holds"]);
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn a_lab_with_no_op_entries_and_snapshots_passes_with_its_log_recognized() {
 
     let report = folder.variant_text("test . --part D --runs 30", "no-op", 0);
 
-    assert_has(
+    assert_contains_all(
         &report,
         &["can't find the vote (expected an integer named `votedFor`), uses `log` as"],
     );
@@ -226,10 +226,10 @@ fn log_matching_is_checked_after_a_snapshot_in_a_lab_with_no_op_entries() {
         report.starts_with("FAILED in part D (snapshots): log-matching was violated"),
         "{report}"
     );
-    assert_has(&report, &[&folder.line_containing(RAFT, "\"late\"")]);
+    assert_contains_all(&report, &[&folder.line_containing(RAFT, "\"late\"")]);
 
     // The lab calls this RPC `Copy`, but the report uses Raft's name.
-    assert_has(&report, &["it handled AppendEntries from n1"]);
+    assert_contains_all(&report, &["it handled AppendEntries from n1"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Which part of a lab a verdict applies to, and how many runs it needs.
 
-use super::{BASELINE, assert_has, lab_with_log};
+use super::{BASELINE, assert_contains_all, lab_with_log};
 
 #[test]
 #[ignore = "needs Go"]
@@ -17,7 +17,10 @@ fn a_failure_is_attributed_to_the_earliest_part_that_can_reproduce_it() {
 
         assert_eq!(report["part"], part, "{report}");
         assert_eq!(report["failure"]["property"], property, "{report}");
-        assert_has(&report["notes"].to_string(), &["found while testing part D (snapshots)"]);
+        assert_contains_all(
+            &report["notes"].to_string(),
+            &["found while testing part D (snapshots)"],
+        );
     }
 }
 
@@ -27,8 +30,8 @@ fn a_lab_is_inconclusive_if_time_runs_out_after_too_few_runs() {
     let (report, progress) =
         lab_with_log().variant_output("test . --runs 500 --time-limit 1ms", BASELINE, 2);
 
-    assert_has(&progress, &["part A (elections): time ran out after only 1 run"]);
-    assert_has(
+    assert_contains_all(&progress, &["part A (elections): time ran out after only 1 run"]);
+    assert_contains_all(
         &report,
         &["INCONCLUSIVE: part D (snapshots): time ran out after only 1 run", "--time-limit"],
     );

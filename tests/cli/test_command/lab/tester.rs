@@ -3,7 +3,7 @@
 use std::fs;
 use std::sync::OnceLock;
 
-use super::{BASELINE, Edit, Folder, RAFT, assert_has, lab_with_elections};
+use super::{BASELINE, Edit, Folder, RAFT, assert_contains_all, lab_with_elections};
 
 /// Just enough of the course's `config.go` for Kvorum to recognize a recent tester.
 const CONFIG: &str = "package raft\nimport \"testing\"\nconst (\n\tSnapShotInterval = 10\n)
@@ -68,7 +68,7 @@ fn a_lab_that_uses_the_testers_constants_passes_with_a_note_about_speed() {
     let report = lab_with_tester().variant_json("test . --part D --runs 3", BASELINE, 0);
 
     assert_eq!(report["judgments"]["catch-up"]["outcome"], "holds");
-    assert_has(&report["notes"].to_string(), &["Kvorum doesn't check speed"]);
+    assert_contains_all(&report["notes"].to_string(), &["Kvorum doesn't check speed"]);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn a_lab_fails_where_the_tester_would_fail_it() {
         let test = format!("test . --part {part} --runs 1 --nodes 3 --faults none");
         let report = folder.variant_text(&test, variant, 1);
 
-        assert_has(report.lines().next().unwrap(), &[words]);
+        assert_contains_all(report.lines().next().unwrap(), &[words]);
     }
 }
 
@@ -97,7 +97,7 @@ fn a_lab_without_snapshots_may_apply_index_0_but_does_not_pass_part_d() {
     for test in ["test . --runs 1 --faults none", "test . --runs 1 --faults none --part D"] {
         let report = lab_with_tester().variant_text(test, "unfinished", 2);
 
-        assert_has(
+        assert_contains_all(
             &report,
             &["part C (persistence) passes, but you don't seem to have started part D (snapshots)"],
         );
@@ -129,7 +129,7 @@ fn split_votes_fail_a_lab_only_if_they_never_end() {
     let test = "test . --part A --runs 60 --nodes 3 --faults none";
 
     // With only two possible election timeouts, votes often split, but not forever.
-    assert_has(
+    assert_contains_all(
         &folder.variant_text(test, "coarse", 0),
         &["stalled by chance, with ", "split vote"],
     );
@@ -146,5 +146,5 @@ fn a_temporary_stall_violates_liveness_if_it_recurs_with_other_seeds() {
     // The "sleepy" variant has an election timeout of over 6 seconds.
     let report = lab_with_elections().variant_text("test . --part A --runs 20", "sleepy", 1);
 
-    assert_has(&report, &["liveness was violated", "but there's no leader"]);
+    assert_contains_all(&report, &["liveness was violated", "but there's no leader"]);
 }

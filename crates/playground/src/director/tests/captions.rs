@@ -12,7 +12,7 @@ use test_support::sweep;
 use super::Viewer;
 use crate::ViewSource;
 use crate::director::{BeatKind, TICK, TallyKind};
-use crate::tests::driver::{go, types};
+use crate::tests::driver::{apply_and_wait, try_command};
 use crate::view::{MessageEnd, Speed};
 use crate::{Input, Ticket};
 
@@ -39,7 +39,7 @@ fn overlapping_actions_get_true_captions_at_every_speed() {
             };
 
             // Some commands are rejected, such as restarting a running node.
-            let _ = types(&mut viewer.playground, &line);
+            let _ = try_command(&mut viewer.playground, &line);
             viewer.observe();
             viewer.watch_for(RealTime::from_millis(rng.range(0..=6_000)));
         }
@@ -112,7 +112,7 @@ fn captions_do_not_depend_on_the_frame_rate() {
         let mut viewer = Viewer { frame: RealTime::from_micros(frame), ..Viewer::new(1) };
         for line in ["set city Oslo", "partition n1 n2", "heal"] {
             viewer.watch_for(RealTime::from_secs(9));
-            types(&mut viewer.playground, line).unwrap();
+            try_command(&mut viewer.playground, line).unwrap();
             viewer.observe();
         }
 
@@ -173,7 +173,7 @@ fn seeking_restores_the_caption_that_was_shown_at_that_instant() {
     }
 
     for (at, beat) in instants {
-        go(&mut viewer.playground, Input::Seek(at)).unwrap();
+        apply_and_wait(&mut viewer.playground, Input::Seek(at)).unwrap();
         assert_eq!(viewer.playground.director().beat(), beat.as_ref());
     }
 }

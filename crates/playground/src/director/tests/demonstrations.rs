@@ -11,7 +11,7 @@ use crate::director::BeatKind::{
 };
 use crate::director::queries::quorum;
 use crate::director::{Demonstration, Guidance, Suggestion};
-use crate::tests::driver::{commands, go, opened};
+use crate::tests::driver::{apply_and_wait, open_in_new_playground, recorded_commands};
 use crate::{Input, ServedStore};
 
 // How long the user waits before clicking each suggestion.
@@ -165,14 +165,14 @@ fn a_demonstration_survives_a_reload_and_is_undone_in_one_step() {
         assert!(matches!(step, Some(Guidance::Suggest(_))), "{demonstration:?}");
 
         // A reload restores the same state and the same suggestion.
-        let mut reloaded = opened(viewer.playground.bookmark());
+        let mut reloaded = open_in_new_playground(viewer.playground.bookmark());
         reloaded.apply(Input::Pause).unwrap();
         assert_eq!(reloaded.digest(), viewer.playground.digest());
         assert_eq!(demonstrations::next_step(&reloaded), step);
 
         // One undo removes all of the demonstration's actions.
-        go(&mut viewer.playground, Input::Undo).unwrap();
-        assert_eq!(commands(&viewer.playground), ["set city Oslo"]);
+        apply_and_wait(&mut viewer.playground, Input::Undo).unwrap();
+        assert_eq!(recorded_commands(&viewer.playground), ["set city Oslo"]);
         assert_eq!(viewer.playground.remark().unwrap().text, "Your last step was undone.");
         assert_eq!(demonstrations::next_step(&viewer.playground), None);
     }
@@ -189,11 +189,11 @@ fn a_demonstration_that_cannot_work_changes_nothing() {
     ] {
         let mut playground = Viewer::with_city(1).playground;
         playground.apply(Input::Console(line.into())).unwrap();
-        let before = (commands(&playground), playground.digest());
+        let before = (recorded_commands(&playground), playground.digest());
 
         let result = demonstrations::start(&mut playground, Demonstration::LostWrite);
         assert_eq!(result, Err(error), "{line}");
-        assert_eq!((commands(&playground), playground.digest()), before, "{line}");
+        assert_eq!((recorded_commands(&playground), playground.digest()), before, "{line}");
     }
 }
 

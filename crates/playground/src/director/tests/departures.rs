@@ -12,7 +12,7 @@ use crate::director::BeatKind::{
     Stuck, Superseded, TermsRising,
 };
 use crate::director::{Demonstration, Extension, Suggestion};
-use crate::tests::driver::{go, play_script};
+use crate::tests::driver::{apply_and_wait, playground_after_script};
 
 /// Cuts off the leader and one follower, and writes Rome, which succeeds after a retry.
 fn split_and_set_rome(seed: u64) -> Viewer {
@@ -194,7 +194,7 @@ fn disabled_extensions_are_listed_only_if_raft_was_not_otherwise_modified() {
         ("rule step-down off\nrule step-down on\nrule prevote off", None),
         ("wipe n1\nrule prevote off", None),
     ] {
-        let playground = play_script(&format!("cluster 3 seed 1\n{lines}"));
+        let playground = playground_after_script(&format!("cluster 3 seed 1\n{lines}"));
         assert_eq!(disabled_extensions(&playground), expected, "{lines}");
     }
 }
@@ -239,12 +239,12 @@ fn removing_the_leader_gets_the_same_captions_as_removing_a_follower() {
 
 #[test]
 fn why_explains_that_basic_raft_commits_nothing_after_a_full_restart() {
-    let mut playground = play_script(
+    let mut playground = playground_after_script(
         "cluster 3 seed 42\nraft paper\nset a 1\nkill n1 n2 n3\nrestart n1 n2 n3\nwait 2s",
     );
 
     let answers = [1, 2, 3].map(|node| {
-        go(&mut playground, Input::Console(format!("why n{node} commit"))).unwrap();
+        apply_and_wait(&mut playground, Input::Console(format!("why n{node} commit"))).unwrap();
         playground.console(0).next_back().unwrap().text.clone()
     });
 

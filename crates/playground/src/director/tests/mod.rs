@@ -24,7 +24,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
 use super::{Beat, BeatKind, Suggestion, partition, seed_with_one_candidate};
-use crate::tests::driver::act;
+use crate::tests::driver::run_command;
 use crate::view::Speed;
 use crate::{Input, Playground};
 
@@ -99,7 +99,7 @@ impl Viewer {
     fn run_command(&mut self, line: &str) {
         self.clock = RealTime::ZERO;
         self.beats.clear();
-        act(&mut self.playground, line);
+        run_command(&mut self.playground, line);
         self.observe();
     }
 

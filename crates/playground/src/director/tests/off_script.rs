@@ -10,7 +10,7 @@ use crate::Input;
 use crate::demonstrations::{self, textbook_offer};
 use crate::director::BeatKind::{Discarded, Elected, GaveUp, Heartbeats, Saved, Sending};
 use crate::director::{Demonstration, Guidance, Suggestion};
-use crate::tests::driver::{commands, go, seek};
+use crate::tests::driver::{apply_and_wait, recorded_commands, seek};
 use crate::view::RoleView;
 
 /// Long enough for timeouts to expire and for queued captions to be shown.
@@ -195,12 +195,12 @@ fn nodes_join_through_the_majoritys_leader() {
 #[test]
 fn adding_a_node_beside_two_leaders_is_undone_in_one_step() {
     let TwoLeaders { mut viewer, .. } = start_two_leaders(Viewer::with_city(1));
-    let commands_before = commands(&viewer.playground);
+    let commands_before = recorded_commands(&viewer.playground);
 
     viewer.add_node();
-    go(&mut viewer.playground, Input::Undo).unwrap();
+    apply_and_wait(&mut viewer.playground, Input::Undo).unwrap();
 
-    assert_eq!(commands(&viewer.playground), commands_before);
+    assert_eq!(recorded_commands(&viewer.playground), commands_before);
 }
 
 #[test]

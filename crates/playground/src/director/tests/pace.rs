@@ -3,7 +3,7 @@
 use kvorum_determinism::time::{Duration, Time};
 
 use super::FRAME;
-use crate::tests::driver::{act, go};
+use crate::tests::driver::{apply_and_wait, run_command};
 use crate::view::{Speed, TimeScale};
 use crate::{Archive, Bookmark, Input, Playground};
 
@@ -36,7 +36,7 @@ fn has_leader(playground: &Playground) -> bool {
 }
 
 fn run_command_and_resume(playground: &mut Playground, line: &str) {
-    act(playground, line);
+    run_command(playground, line);
     playground.apply(Input::Play).unwrap();
 }
 
@@ -128,7 +128,7 @@ fn the_run_is_the_same_at_the_automatic_speed() {
     while fixed.now() <= automatic.now() {
         fixed.apply(Input::Advance(FRAME)).unwrap();
     }
-    go(&mut fixed, Input::Seek(automatic.now())).unwrap();
+    apply_and_wait(&mut fixed, Input::Seek(automatic.now())).unwrap();
 
     assert_eq!(fixed.digest(), automatic.digest());
 }

@@ -5,14 +5,16 @@ use kvorum_determinism::time::Duration;
 use test_support::sweep;
 
 use super::*;
-use crate::tests::driver::{act, advance, go, pass, playing, shown};
+use crate::tests::driver::{
+    advance, apply_and_wait, real_time_playground, run_command, run_for_millis, visible_state,
+};
 use crate::view::Speed;
 use crate::{Input, Playground};
 
 /// A five-node cluster under constant load from five clients.
 fn busy_cluster() -> Playground {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    let mut playground = real_time_playground(5, 7);
+    run_command(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     playground
 }
 
@@ -20,11 +22,11 @@ fn busy_cluster() -> Playground {
 fn seeking_to_just_after_a_keyframe_restores_the_event_log_and_traces() {
     // Play past several keyframes, and record what's shown along the way.
     let mut playground = busy_cluster();
-    go(&mut playground, Input::Play).unwrap();
+    apply_and_wait(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
     while playground.instant().events < 3 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 90);
-        stops.push(shown(&playground));
+        stops.push(visible_state(&playground));
     }
     let stops: Vec<_> = sweep::sample(5, stops).collect();
 
@@ -41,8 +43,8 @@ fn seeking_to_just_after_a_keyframe_restores_the_event_log_and_traces() {
 
     // Seeking back to each stop shows exactly the same as before.
     for stop in stops.iter().rev() {
-        go(&mut playground, Input::Seek(stop.0.at)).unwrap();
-        assert!(shown(&playground) == *stop, "at {:?}", stop.0);
+        apply_and_wait(&mut playground, Input::Seek(stop.0.at)).unwrap();
+        assert!(visible_state(&playground) == *stop, "at {:?}", stop.0);
     }
 }
 
@@ -50,25 +52,26 @@ fn seeking_to_just_after_a_keyframe_restores_the_event_log_and_traces() {
 #[test]
 fn a_fork_just_after_a_keyframe_keeps_its_event_log_and_traces() {
     let mut playground = busy_cluster();
-    go(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
-    go(&mut playground, Input::Play).unwrap();
+    apply_and_wait(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
+    apply_and_wait(&mut playground, Input::Play).unwrap();
     while playground.instant().events < 2 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 1);
     }
 
     // Fork a quiet branch, and step past the point where the busy one had rebuilt everything.
     let Keyframe { playback, complete_from, .. } = playground.history().keyframes[1].clone();
-    go(&mut playground, Input::Seek(playback.instant().at + Duration::from_millis(1))).unwrap();
-    act(&mut playground, "clients off");
+    apply_and_wait(&mut playground, Input::Seek(playback.instant().at + Duration::from_millis(1)))
+        .unwrap();
+    run_command(&mut playground, "clients off");
     while playground.instant() <= complete_from {
-        go(&mut playground, Input::Step).unwrap();
+        apply_and_wait(&mut playground, Input::Step).unwrap();
     }
 
     // Stepping back replays from a keyframe, which must not lose anything.
-    let before = shown(&playground);
-    go(&mut playground, Input::Step).unwrap();
-    go(&mut playground, Input::StepBack).unwrap();
-    assert!(shown(&playground) == before, "at {:?}", before.0);
+    let before = visible_state(&playground);
+    apply_and_wait(&mut playground, Input::Step).unwrap();
+    apply_and_wait(&mut playground, Input::StepBack).unwrap();
+    assert!(visible_state(&playground) == before, "at {:?}", before.0);
 }
 
 #[test]
@@ -93,7 +96,7 @@ fn a_keyframe_stores_identical_logs_only_once() {
 #[test]
 fn a_large_cluster_keeps_fewer_keyframes() {
     let peak_keyframe_count = |nodes: u32| {
-        let mut playground = playing(nodes, 7);
+        let mut playground = real_time_playground(nodes, 7);
         playground.context.run.branches[0].history.keyframe_interval = 16;
 
         // The interval doubles each time that the keyframes reach their limit. Wait for it twice.
@@ -114,9 +117,9 @@ fn a_large_cluster_keeps_fewer_keyframes() {
 /// run.
 #[test]
 fn a_folded_rerun_keeps_the_original_event_counts_of_its_actions() {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 500);
-    act(&mut playground, "kill n1");
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 500);
+    run_command(&mut playground, "kill n1");
 
     // In the rerun, the action happens five events later.
     let (mut rerun, _, original) = playground.history().for_rerun();

@@ -8,7 +8,7 @@ use kvorum_sim::cluster::{Answer, Operation, RequestId, YOU};
 
 use super::latency::{bin_number, bin_upper_bound};
 use super::*;
-use crate::tests::driver::{act, go, pass, playing};
+use crate::tests::driver::{apply_and_wait, real_time_playground, run_command, run_for_millis};
 use crate::{Input, Playground};
 
 const N1: NodeId = NodeId(1);
@@ -248,7 +248,7 @@ fn a_histogram_bin_overestimates_a_latency_by_at_most_one_64th() {
 
 /// Plays three seconds with five clients, a killed leader, and a partition, in frames of `step`.
 fn run_with_faults(step: RealTime) -> Playground {
-    let mut playground = playing(5, 7);
+    let mut playground = real_time_playground(5, 7);
     let pass = |playground: &mut Playground, millis: u64| {
         playground.apply(Input::Play).unwrap();
         let mut left = RealTime::from_millis(millis);
@@ -259,14 +259,14 @@ fn run_with_faults(step: RealTime) -> Playground {
     };
 
     pass(&mut playground, 500);
-    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    run_command(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     pass(&mut playground, 1_000);
 
     let leader = playground.view().summary.leader.unwrap();
-    act(&mut playground, &format!("kill {leader}"));
+    run_command(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 1_000);
 
-    act(&mut playground, "partition n1 n2 | n3 n4 n5");
+    run_command(&mut playground, "partition n1 n2 | n3 n4 n5");
     pass(&mut playground, 500);
     playground
 }
@@ -290,10 +290,10 @@ fn replaying_part_of_a_branch_does_not_change_its_charts() {
     let mut playground = run_with_faults(RealTime::from_millis(1));
     let charts = playground.charts();
 
-    go(&mut playground, Input::Seek(at(700_000))).unwrap();
+    apply_and_wait(&mut playground, Input::Seek(at(700_000))).unwrap();
     assert_eq!(playground.charts(), charts, "charts go to the end of the branch");
 
-    go(&mut playground, Input::SeekEnd).unwrap();
+    apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
     assert_eq!(playground.charts(), charts);
 }
 
@@ -301,15 +301,15 @@ fn replaying_part_of_a_branch_does_not_change_its_charts() {
 fn a_fork_inherits_the_charts_only_up_to_where_it_begins() {
     // On the original branch, the leader is killed at 4 s.
     let mut playground = run_with_faults(RealTime::from_millis(1));
-    act(&mut playground, "heal");
-    pass(&mut playground, 1_000);
+    run_command(&mut playground, "heal");
+    run_for_millis(&mut playground, 1_000);
     let leader = playground.view().summary.leader.unwrap();
-    act(&mut playground, &format!("kill {leader}"));
+    run_command(&mut playground, &format!("kill {leader}"));
     let before = playground.charts();
 
     // Fork at 3.7 s.
-    go(&mut playground, Input::Seek(at(3_700_000))).unwrap();
-    act(&mut playground, "heal");
+    apply_and_wait(&mut playground, Input::Seek(at(3_700_000))).unwrap();
+    run_command(&mut playground, "heal");
     let after = playground.charts();
 
     // The earlier intervals are the same, and the one that contains the fork starts over.
@@ -327,6 +327,6 @@ fn a_fork_inherits_the_charts_only_up_to_where_it_begins() {
         "not yet killed"
     );
 
-    go(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
     assert_eq!(playground.charts(), before, "the other branch is unchanged");
 }

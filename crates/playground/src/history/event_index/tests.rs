@@ -4,14 +4,14 @@ use expect_test::expect;
 use kvorum_determinism::time::Time;
 
 use super::*;
-use crate::tests::driver::{pass, playing, seek};
+use crate::tests::driver::{real_time_playground, run_for_millis, seek};
 use crate::view::Landmark;
 use crate::{Input, Problem};
 
 #[test]
 fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 1_000);
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 1_000);
     assert!(playground.view().summary.leader.is_some());
 
     // While every mark is kept, the index knows that there was no violation.
@@ -26,7 +26,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     for _ in 0..MAX_MARKS {
         event_index.push_mark(position, MarkKind::Commit);
     }
-    pass(&mut playground, 100);
+    run_for_millis(&mut playground, 100);
     let refused = Err(Problem::NotKept(Landmark::Election));
     assert_eq!(playground.apply(Input::Previous(Landmark::Election)), refused);
 

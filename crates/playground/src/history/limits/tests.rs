@@ -8,13 +8,15 @@ use kvorum_sim::cluster::Action;
 
 use super::*;
 use crate::formats::{Archive, Bookmark};
-use crate::tests::driver::{act, go, opened, pass, playing, seek};
+use crate::tests::driver::{
+    apply_and_wait, open_in_new_playground, real_time_playground, run_command, run_for_millis, seek,
+};
 use crate::view::{Landmark, Speed};
 use crate::{Input, Playground, Problem};
 
 /// Creates a three-node playground whose limits are lowered by `change`.
 fn with_limits(change: impl Fn(&mut Limits)) -> Playground {
-    let mut playground = playing(3, 7);
+    let mut playground = real_time_playground(3, 7);
     change(&mut playground.context.run.branches[0].history.limits);
     playground
 }
@@ -26,7 +28,7 @@ fn assert_reopens(playground: &Playground) {
     assert_eq!(Bookmark::parse(&bookmark.to_fragment()), Ok(bookmark.clone()));
 
     for archive in [archive, bookmark.into()] {
-        let other = opened(archive);
+        let other = open_in_new_playground(archive);
         assert_eq!((other.instant(), other.digest()), (playground.instant(), playground.digest()));
     }
 }
@@ -47,8 +49,8 @@ fn a_branch_lasts_at_most_a_day() {
     let one_day = Time::from_micros(86_400_000_000);
 
     // With one node at a thousand times real time, the day is over soon.
-    let mut playground = playing(1, 7);
-    act(&mut playground, "timing heartbeat 1s election 10s..20s");
+    let mut playground = real_time_playground(1, 7);
+    run_command(&mut playground, "timing heartbeat 1s election 10s..20s");
     playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
 
     // Playback pauses after exactly one day.
@@ -69,9 +71,9 @@ fn a_branch_lasts_at_most_a_day() {
     assert_eq!(playground.now(), one_day);
 
     // Actions, seeking, and replaying the past still work.
-    act(&mut playground, "heal");
+    run_command(&mut playground, "heal");
     seek(&mut playground, 1_000_000);
-    pass(&mut playground, 100);
+    run_for_millis(&mut playground, 100);
 }
 
 #[test]
@@ -102,11 +104,11 @@ fn a_run_stops_exactly_at_its_time_or_event_limit_at_any_speed() {
             }
 
             for input in [Input::Step, Input::Next(Landmark::Violation)] {
-                assert_eq!(go(&mut playground, input), Err(Problem::Full(limit)));
+                assert_eq!(apply_and_wait(&mut playground, input), Err(Problem::Full(limit)));
             }
 
             // An action is still accepted, and the run reopens with it.
-            act(&mut playground, "kill n1");
+            run_command(&mut playground, "kill n1");
             assert_reopens(&playground);
         }
     }
@@ -116,8 +118,8 @@ fn a_run_stops_exactly_at_its_time_or_event_limit_at_any_speed() {
 fn an_action_beyond_the_limit_is_rejected_unless_it_forks_from_the_past() {
     let mut playground = with_limits(|limits| limits.actions = 5);
     for _ in 0..5 {
-        pass(&mut playground, 10);
-        act(&mut playground, "heal");
+        run_for_millis(&mut playground, 10);
+        run_command(&mut playground, "heal");
     }
 
     let refused = playground.apply(Input::Act(Action::Heal));
@@ -126,12 +128,12 @@ fn an_action_beyond_the_limit_is_rejected_unless_it_forks_from_the_past() {
 
     // A fork at 20 ms inherits only the earlier actions, so it has room for more.
     seek(&mut playground, 20_000);
-    act(&mut playground, "kill n1");
+    run_command(&mut playground, "kill n1");
 }
 
 #[test]
 fn a_branch_with_the_maximum_number_of_actions_reopens() {
-    let mut playground = playing(3, 7);
+    let mut playground = real_time_playground(3, 7);
     for _ in 0..LIMITS.actions {
         playground.apply(Input::Act(Action::Heal)).unwrap();
     }
@@ -142,13 +144,13 @@ fn a_branch_with_the_maximum_number_of_actions_reopens() {
 
 #[test]
 fn a_run_with_the_maximum_number_of_branches_cannot_fork() {
-    let mut playground = playing(1, 7);
-    pass(&mut playground, 2);
-    act(&mut playground, "heal");
+    let mut playground = real_time_playground(1, 7);
+    run_for_millis(&mut playground, 2);
+    run_command(&mut playground, "heal");
     for number in 1..LIMITS.branches {
-        go(&mut playground, Input::Undo).unwrap();
+        apply_and_wait(&mut playground, Input::Undo).unwrap();
         // Vary the action: repeating the same one would not fork.
-        act(&mut playground, &format!("disk n1 fsync {number}ms"));
+        run_command(&mut playground, &format!("disk n1 fsync {number}ms"));
     }
     assert_eq!(playground.view().branches.len(), LIMITS.branches);
 
@@ -162,14 +164,14 @@ fn a_run_with_the_maximum_number_of_branches_cannot_fork() {
     assert_reopens(&playground);
 
     // An action at the end of a branch doesn't fork, so it's accepted.
-    go(&mut playground, Input::SeekEnd).unwrap();
-    act(&mut playground, "kill n1");
+    apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
+    run_command(&mut playground, "kill n1");
     assert_reopens(&playground);
 }
 
 #[test]
 fn the_saved_size_of_a_branch_and_of_a_run_is_limited() {
-    let mut playground = playing(3, 7);
+    let mut playground = real_time_playground(3, 7);
 
     // Write large values until the branch is full. Escapes and two-byte characters make their saved
     // size differ from their length.
@@ -195,13 +197,13 @@ fn the_saved_size_of_a_branch_and_of_a_run_is_limited() {
 
     // ...and succeeds under the default limits.
     playground.context.run.branches[0].history.limits = LIMITS;
-    go(&mut playground, Input::Undo).unwrap();
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
     assert_reopens(&playground);
 }
 
 #[test]
 fn a_run_reopens_with_a_long_or_unusual_branch_name() {
-    let mut playground = playing(3, 7);
+    let mut playground = real_time_playground(3, 7);
     let with_line_separators = "é\u{2028}".repeat(90);
     let like_a_file_header = "# Kvorum recording, version 1".to_string();
     let four_byte_characters = "🦀".repeat(41);

@@ -7,7 +7,7 @@ use crate::Input;
 use crate::history::message_trace::{
     Fate, MAX_DIAGRAM_ITEMS, Spacetime, Status, apply_line_change,
 };
-use crate::tests::driver::{act, pass, playing};
+use crate::tests::driver::{real_time_playground, run_command, run_for_millis};
 
 fn count_with_fate(diagram: &Spacetime, fate: Fate) -> usize {
     diagram.traces.iter().filter(|trace| trace.fate == fate).count()
@@ -16,16 +16,16 @@ fn count_with_fate(diagram: &Spacetime, fate: Fate) -> usize {
 #[test]
 fn the_diagram_lists_every_message_once_with_its_fate() {
     // Make messages fail in three ways: random loss, a cut link, and a dead recipient.
-    let mut playground = playing(5, 7);
-    pass(&mut playground, 400);
-    act(&mut playground, "network loss 20%");
-    pass(&mut playground, 200);
+    let mut playground = real_time_playground(5, 7);
+    run_for_millis(&mut playground, 400);
+    run_command(&mut playground, "network loss 20%");
+    run_for_millis(&mut playground, 200);
     let leader = playground.view().summary.leader.unwrap();
     let other = leader.0 % 5 + 1;
-    act(&mut playground, &format!("cut {leader} -> n{other}"));
-    pass(&mut playground, 100);
-    act(&mut playground, &format!("kill n{}", other % 5 + 1));
-    pass(&mut playground, 100);
+    run_command(&mut playground, &format!("cut {leader} -> n{other}"));
+    run_for_millis(&mut playground, 100);
+    run_command(&mut playground, &format!("kill n{}", other % 5 + 1));
+    run_for_millis(&mut playground, 100);
 
     // Messages are numbered from 1, so each ID must appear exactly once.
     let diagram = playground.spacetime();
@@ -52,8 +52,8 @@ fn the_diagram_lists_every_message_once_with_its_fate() {
 
 #[test]
 fn dropping_a_message_ends_its_trace_immediately() {
-    let mut playground = playing(3, 2);
-    pass(&mut playground, 400);
+    let mut playground = real_time_playground(3, 2);
+    run_for_millis(&mut playground, 400);
 
     // Step until a message is in flight.
     while playground.spacetime().traces.iter().all(|trace| trace.ends_at <= playground.now()) {
@@ -61,7 +61,7 @@ fn dropping_a_message_ends_its_trace_immediately() {
     }
 
     let trace = *playground.spacetime().traces.last().unwrap();
-    act(&mut playground, &format!("drop m{}", trace.id));
+    run_command(&mut playground, &format!("drop m{}", trace.id));
 
     let diagram = playground.spacetime();
     let dropped = diagram.traces.iter().find(|other| other.id == trace.id).unwrap();
@@ -70,8 +70,8 @@ fn dropping_a_message_ends_its_trace_immediately() {
 
 #[test]
 fn delaying_a_message_that_will_be_lost_postpones_its_loss() {
-    let mut playground = playing(3, 2);
-    act(&mut playground, "network loss 100%");
+    let mut playground = real_time_playground(3, 2);
+    run_command(&mut playground, "network loss 100%");
     while playground.spacetime().traces.is_empty() {
         playground.apply(Input::Step).unwrap();
     }
@@ -79,7 +79,7 @@ fn delaying_a_message_that_will_be_lost_postpones_its_loss() {
     let id = trace.id;
     let find = |diagram: Spacetime| *diagram.traces.iter().find(|other| other.id == id).unwrap();
 
-    act(&mut playground, &format!("delay m{id} 100ms"));
+    run_command(&mut playground, &format!("delay m{id} 100ms"));
     let delayed = find(playground.spacetime());
     assert_eq!(delayed.ends_at, trace.ends_at + Duration::from_millis(100));
 
@@ -94,13 +94,13 @@ fn delaying_a_message_that_will_be_lost_postpones_its_loss() {
 
 #[test]
 fn applying_the_line_changes_gives_the_current_state_of_each_node() {
-    let mut playground = playing(5, 7);
-    pass(&mut playground, 500);
-    act(&mut playground, "clients 4 keys 3 writes 50% every 5ms");
-    act(&mut playground, "chaos 50%");
+    let mut playground = real_time_playground(5, 7);
+    run_for_millis(&mut playground, 500);
+    run_command(&mut playground, "clients 4 keys 3 writes 50% every 5ms");
+    run_command(&mut playground, "chaos 50%");
 
     for _ in 0..30 {
-        pass(&mut playground, 100);
+        run_for_millis(&mut playground, 100);
         let diagram = playground.spacetime();
 
         // The diagram keeps only a limited window of the past.

@@ -4,7 +4,9 @@ use kvorum_determinism::time::Time;
 
 use crate::Input;
 use crate::history::operation_history::{Bar, CALLS_PER_SEGMENT, KeyHistory, OperationStatus};
-use crate::tests::driver::{act, pass, play_script, playing};
+use crate::tests::driver::{
+    playground_after_script, real_time_playground, run_command, run_for_millis,
+};
 
 /// Reads from n3, a leader that doesn't know that it has been deposed. The rules that would make it
 /// check with its followers are off.
@@ -61,7 +63,7 @@ fn assert_valid_layout(history: &KeyHistory, now: Time) {
 
 #[test]
 fn operations_are_grouped_by_key_and_linearized_with_their_responses() {
-    let playground = play_script(
+    let playground = playground_after_script(
         "cluster 3 seed 7\nwait leader\nset color blue\nget color\nset shape round\n\
          cas color blue green\nget color stale\nget size\ncas color red pink\ndelete color\n",
     );
@@ -95,7 +97,7 @@ fn operations_are_grouped_by_key_and_linearized_with_their_responses() {
 
 #[test]
 fn a_stale_read_is_shown_with_the_writes_that_it_contradicts() {
-    let playground = play_script(READ_FROM_DEPOSED_LEADER);
+    let playground = playground_after_script(READ_FROM_DEPOSED_LEADER);
     let operations = playground.operations();
     let color = &operations.keys[0];
     let OperationStatus::Contradictory { bars: conflicting, others } = &color.status else {
@@ -115,7 +117,7 @@ fn a_stale_read_is_shown_with_the_writes_that_it_contradicts() {
 
 #[test]
 fn pending_and_timed_out_operations_are_labeled() {
-    let mut playground = play_script(
+    let mut playground = playground_after_script(
         "cluster 3 seed 7\nwait leader\nset color blue\nkill n1\nkill n2\nkill n3\n\
          set color red &\nget color &\n",
     );
@@ -129,7 +131,7 @@ fn pending_and_timed_out_operations_are_labeled() {
     assert_eq!(last_two_bars(&playground), ["you: set red ", "you: get … "]);
 
     // The client gives up on both.
-    pass(&mut playground, 4_000);
+    run_for_millis(&mut playground, 4_000);
     let given_up = "no answer: it may or may not have happened";
     assert_eq!(
         last_two_bars(&playground),
@@ -143,14 +145,14 @@ fn pending_and_timed_out_operations_are_labeled() {
 
 #[test]
 fn a_long_history_drops_old_operations_and_stays_linearizable() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 5 keys 2 writes 50% every 5ms");
-    act(&mut playground, "network loss 5%");
+    let mut playground = real_time_playground(5, 7);
+    run_command(&mut playground, "clients 5 keys 2 writes 50% every 5ms");
+    run_command(&mut playground, "network loss 5%");
 
     // The history never holds more than two segments.
     let mut peak_len = 0;
     for _ in 0..40 {
-        pass(&mut playground, 100);
+        run_for_millis(&mut playground, 100);
         let operations = playground.operations();
         for history in &operations.keys {
             assert_valid_layout(history, playground.now());

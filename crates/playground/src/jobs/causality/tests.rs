@@ -7,13 +7,13 @@ use expect_test::expect;
 use test_support::sweep;
 
 use super::*;
-use crate::tests::driver::{go, play_script};
+use crate::tests::driver::{apply_and_wait, playground_after_script};
 use crate::view::{CauseKind, CauseView};
 use crate::{Input, Playground};
 
 /// Asks a *Why?* question and waits for the explanation.
 fn ask(playground: &mut Playground, question: Question) -> Rc<Explanation> {
-    go(playground, Input::Why(question)).unwrap();
+    apply_and_wait(playground, Input::Why(question)).unwrap();
     playground.explanation().unwrap()
 }
 
@@ -59,7 +59,7 @@ fn assert_causally_closed(steps: &[CauseView]) {
 #[test]
 fn a_demoted_nodes_role_is_traced_to_the_configuration_entry() {
     let script = "cluster 3 seed 42\ntimeout n1\nwait leader\ndemote n3\nwait agree\n";
-    let explanation = ask(&mut play_script(script), Question::Role(3));
+    let explanation = ask(&mut playground_after_script(script), Question::Role(3));
 
     let steps = explanation.answer.as_ref().unwrap();
     assert_causally_closed(steps);
@@ -88,7 +88,7 @@ mod windows;
 
 #[test]
 fn the_figure_8_violation_is_traced_to_the_disabled_rule_and_both_elections() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     let causes = explain(&mut playground, Question::Broken("leader-completeness"));
     expect![[r#"
@@ -133,7 +133,7 @@ fn the_figure_8_violation_is_traced_to_the_disabled_rule_and_both_elections() {
 
 #[test]
 fn a_nodes_term_is_traced_to_the_election_that_started_it() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     let causes = explain(&mut playground, Question::Term(2));
     expect![[r#"
@@ -145,7 +145,7 @@ fn a_nodes_term_is_traced_to_the_election_that_started_it() {
 
 #[test]
 fn a_vote_is_traced_to_the_candidates_timeout() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     let causes = explain(&mut playground, Question::Vote(3));
     expect![[r#"
@@ -158,7 +158,7 @@ fn a_vote_is_traced_to_the_candidates_timeout() {
 
 #[test]
 fn a_dead_nodes_role_is_traced_to_the_kill() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     assert_eq!(
         explain(&mut playground, Question::Role(1)),
@@ -168,7 +168,7 @@ fn a_dead_nodes_role_is_traced_to_the_kill() {
 
 #[test]
 fn a_followers_entry_is_traced_to_the_request_and_the_senders_election() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     let causes = explain(&mut playground, Question::Entry(3, 2));
     expect![[r#"
@@ -192,7 +192,7 @@ fn a_followers_entry_is_traced_to_the_request_and_the_senders_election() {
 
 #[test]
 fn a_question_with_a_false_premise_gets_a_message_instead_of_causes() {
-    let mut playground = play_script(script!("figure-8-rule-off"));
+    let mut playground = playground_after_script(script!("figure-8-rule-off"));
 
     assert_eq!(
         explain(&mut playground, Question::Key(5, "b".to_string())),
@@ -211,7 +211,7 @@ fn a_question_with_a_false_premise_gets_a_message_instead_of_causes() {
 
 #[test]
 fn leadership_is_traced_to_a_timeout_and_the_votes_that_were_counted() {
-    let mut playground = play_script(script!("first-election"));
+    let mut playground = playground_after_script(script!("first-election"));
     let leader = playground.view().summary.leader.unwrap().0;
 
     let causes = explain(&mut playground, Question::Role(leader));
@@ -234,7 +234,7 @@ fn leadership_is_traced_to_a_timeout_and_the_votes_that_were_counted() {
 
 #[test]
 fn a_vote_is_traced_back_through_the_pre_vote() {
-    let mut playground = play_script(script!("first-election"));
+    let mut playground = playground_after_script(script!("first-election"));
     let leader = playground.view().summary.leader.unwrap().0;
     let follower = leader % 3 + 1;
 
@@ -251,7 +251,8 @@ fn a_vote_is_traced_back_through_the_pre_vote() {
 
 #[test]
 fn a_keys_value_is_traced_to_the_request_and_its_commit() {
-    let mut playground = play_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
+    let mut playground =
+        playground_after_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
 
     let causes = explain(&mut playground, Question::Key(2, "color".to_string()));
     expect![[r#"
@@ -270,7 +271,8 @@ fn a_keys_value_is_traced_to_the_request_and_its_commit() {
 
 #[test]
 fn the_commit_index_is_traced_to_the_disks_of_a_majority() {
-    let mut playground = play_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
+    let mut playground =
+        playground_after_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
 
     let causes = explain(&mut playground, Question::Commit(2));
     expect![[r#"
@@ -290,7 +292,7 @@ fn the_commit_index_is_traced_to_the_disks_of_a_majority() {
 fn after_a_restart_only_durable_state_is_traced_to_before_the_crash() {
     let script = "cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n\
                   kill n2\nrestart n2\nwait 1ms\n";
-    let mut playground = play_script(script);
+    let mut playground = playground_after_script(script);
 
     // The entry was on disk, so it keeps its original causes.
     let causes = explain(&mut playground, Question::Entry(2, 2));
@@ -317,7 +319,7 @@ fn a_key_from_a_snapshot_is_traced_to_the_node_that_sent_the_snapshot() {
     // n3 misses four writes, so it has to catch up from a snapshot.
     let script = "cluster 3 seed 5\nsnapshot every 2\nwait leader\nkill n3\nset a one\nset b two\n\
                   set c three\nset d four\nrestart n3\nwait agree\n";
-    let mut playground = play_script(script);
+    let mut playground = playground_after_script(script);
 
     let causes = explain(&mut playground, Question::Key(3, "a".to_string()));
     expect![[r#"
@@ -338,11 +340,11 @@ fn a_key_from_a_snapshot_is_traced_to_the_node_that_sent_the_snapshot() {
 
 #[test]
 fn the_why_command_prints_its_answer_in_the_console() {
-    let mut playground = play_script("cluster 3 seed 5\nwait leader\n");
+    let mut playground = playground_after_script("cluster 3 seed 5\nwait leader\n");
     let from = playground.console(0).count() as u64;
 
     for line in ["why n2 term", "why n2 key color"] {
-        go(&mut playground, Input::Console(line.to_string())).unwrap();
+        apply_and_wait(&mut playground, Input::Console(line.to_string())).unwrap();
     }
 
     let lines = playground.console(from).map(|line| line.text.clone() + "\n");
@@ -358,7 +360,7 @@ fn the_why_command_prints_its_answer_in_the_console() {
 
 #[test]
 fn the_why_command_rejects_an_unknown_subject() {
-    let mut playground = play_script("cluster 3 seed 5\nwait leader\n");
+    let mut playground = playground_after_script("cluster 3 seed 5\nwait leader\n");
 
     let refused = playground.apply(Input::Console("why n2 mood".to_string())).unwrap_err();
     expect![""].assert_eq(&refused.to_string());
@@ -369,7 +371,7 @@ fn the_why_command_rejects_an_unknown_subject() {
 fn every_answer_is_causally_closed() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts");
     for script in sweep::sample(2, test_support::folder::list_entries(folder)) {
-        let mut playground = play_script(&std::fs::read_to_string(&script).unwrap());
+        let mut playground = playground_after_script(&std::fs::read_to_string(&script).unwrap());
 
         for node in playground.view().nodes {
             let (id, last) = (node.id.0, node.log_len);

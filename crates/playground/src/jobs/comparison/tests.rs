@@ -4,22 +4,24 @@ use expect_test::expect;
 use kvorum_raft::NodeId;
 
 use super::*;
-use crate::tests::driver::{act, advance, go, pass, playing, seek};
+use crate::tests::driver::{
+    advance, apply_and_wait, real_time_playground, run_command, run_for_millis, seek,
+};
 use crate::{Input, Playground, Problem};
 
 /// Branch 0 kills the leader at 600 ms. Branch 1, which is shown, writes `color` at 700 ms instead.
 /// Also returns that leader.
 fn two_branches() -> (Playground, NodeId) {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 600);
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 600);
     let leader = playground.view().summary.leader.unwrap();
-    act(&mut playground, &format!("kill {leader}"));
-    pass(&mut playground, 900);
+    run_command(&mut playground, &format!("kill {leader}"));
+    run_for_millis(&mut playground, 900);
 
-    go(&mut playground, Input::Undo).unwrap();
-    pass(&mut playground, 100);
-    act(&mut playground, "set color blue");
-    pass(&mut playground, 700);
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    run_for_millis(&mut playground, 100);
+    run_command(&mut playground, "set color blue");
+    run_for_millis(&mut playground, 700);
     (playground, leader)
 }
 
@@ -85,22 +87,22 @@ fn a_comparison_follows_the_time_and_branch_that_are_shown() {
     );
 
     // Switching to the other branch ends the comparison.
-    go(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
     advance(&mut playground, 16);
     assert_eq!(playground.view().comparison, None, "a branch isn't compared with itself");
 }
 
 #[test]
 fn branches_with_the_same_actions_do_not_diverge() {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 300);
-    act(&mut playground, "heal");
-    pass(&mut playground, 300);
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 300);
+    run_command(&mut playground, "heal");
+    run_for_millis(&mut playground, 300);
 
     // Undo the action, and repeat it on the new branch.
-    go(&mut playground, Input::Undo).unwrap();
-    act(&mut playground, "heal");
-    pass(&mut playground, 200);
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    run_command(&mut playground, "heal");
+    run_for_millis(&mut playground, 200);
 
     playground.apply(Input::Compare(Some(0))).unwrap();
     assert_eq!(wait_for_comparison(&mut playground).parting, Some(BranchDivergence::Nowhere));
@@ -116,16 +118,16 @@ fn branches_with_the_same_actions_do_not_diverge() {
 /// Both branches kill the leader at about 600 ms, but only branch 0 turns off pre-vote first.
 /// Branch 1 is shown and compared with it.
 fn branches_that_differ_in_prevote() -> Playground {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 600);
-    act(&mut playground, "rule prevote off");
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 600);
+    run_command(&mut playground, "rule prevote off");
     let leader = playground.view().summary.leader.unwrap();
-    act(&mut playground, &format!("kill {leader}"));
-    pass(&mut playground, 900);
+    run_command(&mut playground, &format!("kill {leader}"));
+    run_for_millis(&mut playground, 900);
 
     seek(&mut playground, 599_999);
-    act(&mut playground, &format!("kill {leader}"));
-    pass(&mut playground, 900);
+    run_command(&mut playground, &format!("kill {leader}"));
+    run_for_millis(&mut playground, 900);
     playground.apply(Input::Compare(Some(0))).unwrap();
     playground
 }
@@ -208,12 +210,12 @@ fn a_comparison_does_not_raise_the_revision_while_no_events_happen() {
 #[test]
 fn branches_diverge_at_the_earlier_action_whichever_branch_is_shown() {
     // Branch 0 writes at 20 ms, and branch 1 starts an election at 0 ms.
-    let mut playground = playing(5, 42);
-    pass(&mut playground, 20);
-    act(&mut playground, "set a b");
-    pass(&mut playground, 30);
+    let mut playground = real_time_playground(5, 42);
+    run_for_millis(&mut playground, 20);
+    run_command(&mut playground, "set a b");
+    run_for_millis(&mut playground, 30);
     seek(&mut playground, 0);
-    act(&mut playground, "timeout n1");
+    run_command(&mut playground, "timeout n1");
 
     playground.apply(Input::Compare(Some(0))).unwrap();
     let Some(BranchDivergence::At { ours: Some(ours), .. }) =
@@ -224,7 +226,7 @@ fn branches_diverge_at_the_earlier_action_whichever_branch_is_shown() {
     assert_eq!((ours.at, ours.text), (Time::ZERO, Some("you ran `timeout n1`".to_string())));
 
     // Comparing in the other direction finds the same action.
-    go(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
     playground.apply(Input::Compare(Some(1))).unwrap();
     let Some(BranchDivergence::At { theirs: Some(theirs), .. }) =
         wait_for_comparison(&mut playground).parting

@@ -4,13 +4,15 @@ use expect_test::expect;
 use kvorum_raft::NodeId;
 
 use super::*;
-use crate::tests::driver::{act, go, pass, playing, seek};
+use crate::tests::driver::{
+    apply_and_wait, real_time_playground, run_command, run_for_millis, seek,
+};
 use crate::{Input, Playground};
 
 /// A three-node cluster, paused at 600 ms, that has elected a leader.
 fn cluster_with_leader() -> Playground {
-    let mut playground = playing(3, 7);
-    pass(&mut playground, 600);
+    let mut playground = real_time_playground(3, 7);
+    run_for_millis(&mut playground, 600);
     playground
 }
 
@@ -33,8 +35,8 @@ fn a_write_since_the_pin_shows_up_in_the_log_disk_and_store_of_every_node() {
     assert!(playground.pin().unwrap().is_shown);
     assert_eq!(playground.differences(None, DiffBase::Pin), [], "nothing has happened since");
 
-    act(&mut playground, "set color blue");
-    pass(&mut playground, 300);
+    run_command(&mut playground, "set color blue");
+    run_for_millis(&mut playground, 300);
     let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(since.len(), 3, "{since:?}");
 
@@ -60,8 +62,8 @@ fn a_write_since_the_pin_shows_up_in_the_log_disk_and_store_of_every_node() {
 #[test]
 fn an_instant_before_the_pin_can_be_compared_with_it() {
     let mut playground = cluster_with_leader();
-    act(&mut playground, "set color blue");
-    pass(&mut playground, 300);
+    run_command(&mut playground, "set color blue");
+    run_for_millis(&mut playground, 300);
     playground.apply(Input::Pin(true)).unwrap();
     let pin = playground.pin().unwrap();
 
@@ -72,7 +74,7 @@ fn an_instant_before_the_pin_can_be_compared_with_it() {
     assert_eq!(row(&since, NodeId(1), "store"), Some(("color = blue", "empty")), "{since:?}");
 
     // Back at the pin, nothing differs.
-    go(&mut playground, Input::Return(pin.spot)).unwrap();
+    apply_and_wait(&mut playground, Input::Return(pin.spot)).unwrap();
     assert!(playground.pin().unwrap().is_shown);
     assert_eq!(playground.differences(None, DiffBase::Pin), []);
 }
@@ -81,15 +83,15 @@ fn an_instant_before_the_pin_can_be_compared_with_it() {
 fn only_keys_that_differ_are_listed() {
     let mut playground = cluster_with_leader();
     for key in ["color", "shape", "size"] {
-        act(&mut playground, &format!("set {key} old"));
-        pass(&mut playground, 200);
+        run_command(&mut playground, &format!("set {key} old"));
+        run_for_millis(&mut playground, 200);
     }
     playground.apply(Input::Pin(true)).unwrap();
 
-    act(&mut playground, "set color new");
-    pass(&mut playground, 200);
-    act(&mut playground, "delete size");
-    pass(&mut playground, 200);
+    run_command(&mut playground, "set color new");
+    run_for_millis(&mut playground, 200);
+    run_command(&mut playground, "delete size");
+    run_for_millis(&mut playground, 200);
 
     // `shape` hasn't changed, so it's left out.
     let since = playground.differences(Some(NodeId(1)), DiffBase::Pin);
@@ -102,8 +104,8 @@ fn killing_or_adding_a_node_changes_its_state_row() {
     let mut playground = cluster_with_leader();
     playground.apply(Input::Pin(true)).unwrap();
 
-    act(&mut playground, "kill n1");
-    act(&mut playground, "add n4");
+    run_command(&mut playground, "kill n1");
+    run_command(&mut playground, "add n4");
 
     let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(row(&since, NodeId(1), "state"), Some(("running", "down")));
@@ -149,13 +151,13 @@ fn diverged_logs_are_listed_from_the_first_difference_and_truncated() {
     let others: Vec<_> = (1..=3).map(NodeId).filter(|id| *id != leader).collect();
 
     // The isolated leader appends nine entries, while the others elect a leader for term 2.
-    act(&mut playground, "rule check-quorum off");
-    act(&mut playground, &format!("partition {leader} | {} {}", others[0], others[1]));
+    run_command(&mut playground, "rule check-quorum off");
+    run_command(&mut playground, &format!("partition {leader} | {} {}", others[0], others[1]));
     for number in 0..9 {
-        act(&mut playground, &format!("set key{number} lost via {leader}"));
-        pass(&mut playground, 20);
+        run_command(&mut playground, &format!("set key{number} lost via {leader}"));
+        run_for_millis(&mut playground, 20);
     }
-    pass(&mut playground, 1_000);
+    run_for_millis(&mut playground, 1_000);
 
     // Both logs start with the same entry, so the lists begin at entry 2.
     let differences = playground.differences(Some(leader), DiffBase::Node(others[0]));

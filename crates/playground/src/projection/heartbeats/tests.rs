@@ -1,7 +1,7 @@
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::NodeId;
 
-use crate::tests::driver::{act, go};
+use crate::tests::driver::{apply_and_wait, run_command};
 use crate::view::{MessageEnd, Shape, Speed};
 use crate::{Input, Playground, ViewSource};
 
@@ -12,7 +12,7 @@ const LEADER: NodeId = NodeId(1);
 /// A cluster of five that has elected n1 and is now playing at this speed.
 fn calm_cluster(speed: Speed) -> Playground {
     let mut playground = Playground::new(5, 1);
-    act(&mut playground, "timeout n1");
+    run_command(&mut playground, "timeout n1");
     while playground.now().as_millis() < 500 {
         playground.apply(Input::Step).unwrap();
     }
@@ -51,7 +51,7 @@ fn the_leader_pulses_once_for_each_round_of_heartbeats() {
 fn a_killed_or_paused_leader_has_no_pulse() {
     for fault in ["kill n1", "pause n1"] {
         let mut playground = calm_cluster(Speed::new(50));
-        act(&mut playground, fault);
+        run_command(&mut playground, fault);
         assert_eq!(playground.traffic().pulses, [], "{fault}");
     }
 }
@@ -71,7 +71,7 @@ fn the_leader_never_flashes_more_than_three_times_a_second() {
         for has_reads in [false, true] {
             let mut playground = calm_cluster(Speed::new(speed));
             if has_reads {
-                act(&mut playground, "clients 3 keys 3 writes 10% every 20ms");
+                run_command(&mut playground, "clients 3 keys 3 writes 10% every 20ms");
                 playground.apply(Input::Play).unwrap();
             }
 
@@ -96,7 +96,7 @@ fn rewinding_brings_back_the_same_pulse() {
     // Play on for ten seconds, and then rewind.
     playground.apply(Input::Play).unwrap();
     pulse_starts(&mut playground);
-    go(&mut playground, Input::Seek(paused_at)).unwrap();
+    apply_and_wait(&mut playground, Input::Seek(paused_at)).unwrap();
 
     assert_eq!(paused.pulses.len(), 1);
     assert_eq!(playground.traffic().pulses, paused.pulses);
@@ -106,7 +106,7 @@ fn rewinding_brings_back_the_same_pulse() {
 #[test]
 fn a_timer_is_highlighted_when_a_heartbeat_reaches_it() {
     let mut playground = calm_cluster(Speed::new(50));
-    act(&mut playground, "cut n1 <-> n5");
+    run_command(&mut playground, "cut n1 <-> n5");
     let is_on_its_way = |playground: &Playground| {
         playground.traffic().messages.iter().any(|message| {
             message.view.shape == Shape::Heartbeat && message.view.to == MessageEnd::Node(NodeId(2))

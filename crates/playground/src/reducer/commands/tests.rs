@@ -4,7 +4,10 @@ use expect_test::expect;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_script::Runner;
 
-use crate::tests::driver::{act, advance, commands, go, playing, shown, types};
+use crate::tests::driver::{
+    advance, apply_and_wait, real_time_playground, recorded_commands, run_command, try_command,
+    visible_state,
+};
 use crate::view::{ConsoleKind, Speed};
 use crate::{Input, Playground, Problem};
 
@@ -40,7 +43,7 @@ fn finish_script(playground: &mut Playground) -> Result<(), Problem> {
 }
 
 fn paused(nodes: u32, seed: u64) -> Playground {
-    let mut playground = playing(nodes, seed);
+    let mut playground = real_time_playground(nodes, seed);
     playground.apply(Input::Pause).unwrap();
     playground
 }
@@ -53,7 +56,7 @@ fn a_script_gives_the_same_run_as_the_headless_runner_at_every_speed() {
     for speed in [Speed::new(700), Speed::new(20_000), Speed::UNBOUNDED] {
         let mut playground = paused(5, 1);
         playground.apply(Input::Speed(speed)).unwrap();
-        act(&mut playground, SCRIPT);
+        run_command(&mut playground, SCRIPT);
         assert!(playground.is_playing(), "a script starts playback");
 
         finish_script(&mut playground).unwrap();
@@ -79,7 +82,7 @@ fn stepping_through_a_script_records_the_same_actions_as_playing_it() {
     assert_eq!(runner.run_script(SCRIPT), Ok(()));
 
     let mut playground = paused(5, 1);
-    act(&mut playground, SCRIPT);
+    run_command(&mut playground, SCRIPT);
     while playground.script_progress().is_some() {
         playground.apply(Input::Step).unwrap();
     }
@@ -100,7 +103,7 @@ fn actions(playground: &Playground) -> Vec<String> {
 /// The actions of a script that is played at once.
 fn recorded_by(script: &str) -> Vec<String> {
     let mut playground = paused(5, 1);
-    act(&mut playground, script);
+    run_command(&mut playground, script);
     finish_script(&mut playground).unwrap();
     actions(&playground)
 }
@@ -109,7 +112,7 @@ fn recorded_by(script: &str) -> Vec<String> {
 fn a_wait_ends_at_exactly_the_event_that_satisfies_it() {
     let mut playground = paused(3, 1);
 
-    act(&mut playground, "wait leader");
+    run_command(&mut playground, "wait leader");
     assert!(playground.is_playing() && playground.script_progress().is_some());
     finish_script(&mut playground).unwrap();
 
@@ -124,12 +127,12 @@ fn a_wait_ends_at_exactly_the_event_that_satisfies_it() {
 #[test]
 fn each_command_prints_one_line_with_its_result() {
     let mut playground = paused(3, 1);
-    act(&mut playground, "timeout n2\nwait leader");
+    run_command(&mut playground, "timeout n2\nwait leader");
     finish_script(&mut playground).unwrap();
 
     let mut output_of = |line: &str| {
         let before = playground.console(0).count();
-        let _ = types(&mut playground, line);
+        let _ = try_command(&mut playground, line);
         let lines = playground.console(0).skip(before + 1).map(|line| line.text.clone());
         lines.collect::<Vec<_>>()
     };
@@ -156,54 +159,55 @@ fn each_command_prints_one_line_with_its_result() {
 #[test]
 fn a_command_on_several_nodes_is_atomic() {
     let mut playground = paused(5, 1);
-    act(&mut playground, "kill n3");
-    let before = shown(&playground);
+    run_command(&mut playground, "kill n3");
+    let before = visible_state(&playground);
 
     // n3 is already down, so n1 and n2 aren't killed either.
-    let refused = types(&mut playground, "kill n1 n2 n3").unwrap_err();
+    let refused = try_command(&mut playground, "kill n1 n2 n3").unwrap_err();
     assert_eq!(refused.to_string(), "n3 is down");
-    assert_eq!(shown(&playground), before);
+    assert_eq!(visible_state(&playground), before);
 
     // A valid command records one action per node, and a single undo reverts them all.
-    act(&mut playground, "kill n1 n2");
-    assert_eq!(commands(&playground), ["kill n3", "kill n1", "kill n2"]);
+    run_command(&mut playground, "kill n1 n2");
+    assert_eq!(recorded_commands(&playground), ["kill n3", "kill n1", "kill n2"]);
     playground.apply(Input::Undo).unwrap();
-    assert_eq!(shown(&playground), before);
+    assert_eq!(visible_state(&playground), before);
 }
 
 #[test]
 fn a_script_with_a_syntax_error_is_rejected_before_it_starts() {
     let mut playground = paused(3, 1);
-    let before = shown(&playground);
+    let before = visible_state(&playground);
 
-    let mistake = types(&mut playground, "kill n1\nkil n2").unwrap_err();
+    let mistake = try_command(&mut playground, "kill n1\nkil n2").unwrap_err();
     expect![""].assert_eq(&mistake.to_string());
-    assert_eq!(shown(&playground), before, "nothing is done");
+    assert_eq!(visible_state(&playground), before, "nothing is done");
 }
 
 #[test]
 fn a_script_with_a_late_cluster_command_is_rejected_before_it_starts() {
     let mut playground = paused(3, 1);
-    let before = shown(&playground);
+    let before = visible_state(&playground);
 
-    let late = types(&mut playground, "kill n1\ncluster 5").unwrap_err();
+    let late = try_command(&mut playground, "kill n1\ncluster 5").unwrap_err();
     assert_eq!(late, Problem::LateCluster(2));
-    assert_eq!(shown(&playground), before, "nothing is done");
+    assert_eq!(visible_state(&playground), before, "nothing is done");
 }
 
 #[test]
 fn a_script_stops_at_the_first_failing_line_and_reports_its_number() {
     let mut playground = paused(3, 1);
 
-    let bad = types(&mut playground, "curl \"http://localhost:8080/get\"\nkill n1").unwrap_err();
+    let bad =
+        try_command(&mut playground, "curl \"http://localhost:8080/get\"\nkill n1").unwrap_err();
     assert_eq!(bad.to_string(), "line 1: the parameter `key` is missing");
 
     // The first `kill n1` succeeds, and it's the only action recorded in this test.
-    let refused = types(&mut playground, "kill n1\nkill n1\nkill n2").unwrap_err();
+    let refused = try_command(&mut playground, "kill n1\nkill n1\nkill n2").unwrap_err();
     assert_eq!(refused.to_string(), "line 2: n1 is down");
 
     // n1 is down, so the expectation fails. The blank line counts toward the line number.
-    act(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
+    run_command(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
     let unmet = finish_script(&mut playground).unwrap_err().to_string();
     expect![""].assert_eq(&unmet);
     assert_eq!(printed(&playground, ConsoleKind::Error).last(), Some(&unmet));
@@ -216,7 +220,7 @@ fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
     let mut playground = paused(3, 1);
 
     // One node out of three can't elect a leader.
-    act(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
+    run_command(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = finish_script(&mut playground).unwrap_err().to_string();
 
     expect![""].assert_eq(&problem);
@@ -227,12 +231,12 @@ fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
 #[test]
 fn a_running_script_blocks_other_scripts_until_it_is_stopped() {
     let mut playground = paused(3, 1);
-    act(&mut playground, "kill n1 n2\nwait leader");
+    run_command(&mut playground, "kill n1 n2\nwait leader");
 
     // While it waits, a second script is rejected, but a single action is accepted.
-    let second = types(&mut playground, "wait 1s").unwrap_err();
+    let second = try_command(&mut playground, "wait 1s").unwrap_err();
     assert_eq!(second, Problem::ScriptRuns);
-    act(&mut playground, "set color blue");
+    run_command(&mut playground, "set color blue");
 
     playground.apply(Input::GiveUp).unwrap();
     assert!(playground.script_progress().is_none() && !playground.is_playing());
@@ -243,9 +247,9 @@ fn a_running_script_blocks_other_scripts_until_it_is_stopped() {
     for input in
         [Input::Seek(Time::from_micros(0)), Input::Undo, Input::Restart { nodes: 3, seed: 1 }]
     {
-        act(&mut playground, "wait 5s");
+        run_command(&mut playground, "wait 5s");
         advance(&mut playground, 16);
-        go(&mut playground, input).unwrap();
+        apply_and_wait(&mut playground, input).unwrap();
         assert!(playground.script_progress().is_none());
         let output = printed(&playground, ConsoleKind::Output);
         assert_eq!(output.last().map(String::as_str), Some("stopped"));
@@ -255,7 +259,7 @@ fn a_running_script_blocks_other_scripts_until_it_is_stopped() {
 #[test]
 fn a_script_is_suspended_while_the_cluster_is_paused() {
     let mut playground = paused(3, 1);
-    act(&mut playground, "wait 50ms\nkill n1");
+    run_command(&mut playground, "wait 50ms\nkill n1");
     advance(&mut playground, 16);
 
     playground.apply(Input::Pause).unwrap();
@@ -275,7 +279,7 @@ fn a_script_is_suspended_while_the_cluster_is_paused() {
 fn a_recording_line_with_an_event_count_is_rejected() {
     let mut playground = paused(3, 1);
 
-    let problem = types(&mut playground, "at 1s 10 kill n1").unwrap_err();
+    let problem = try_command(&mut playground, "at 1s 10 kill n1").unwrap_err();
     assert_eq!(problem, Problem::Recorded);
 }
 
@@ -283,7 +287,7 @@ fn a_recording_line_with_an_event_count_is_rejected() {
 fn an_action_scheduled_in_the_past_fails_the_script() {
     let mut playground = paused(3, 1);
 
-    act(&mut playground, "at 1s kill n1\nat 500ms kill n2");
+    run_command(&mut playground, "at 1s kill n1\nat 500ms kill n2");
 
     assert_eq!(
         finish_script(&mut playground),
@@ -295,7 +299,7 @@ fn an_action_scheduled_in_the_past_fails_the_script() {
 fn a_heartbeat_slower_than_the_election_timeout_is_accepted_with_a_warning() {
     let mut playground = paused(3, 1);
 
-    act(&mut playground, "timing election 30ms..40ms heartbeat 50ms");
+    run_command(&mut playground, "timing election 30ms..40ms heartbeat 50ms");
 
     let output = printed(&playground, ConsoleKind::Output);
     expect![""].assert_debug_eq(&output);

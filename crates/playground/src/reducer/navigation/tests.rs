@@ -12,34 +12,37 @@ use crate::Input;
 use crate::formats::Archive;
 use crate::history::run::MAX_UNFOLDED_BRANCHES;
 use crate::jobs::WORK_PER_PIECE;
-use crate::tests::driver::{act, advance, commands, go, opened, pass, playing, seek, shown};
+use crate::tests::driver::{
+    advance, apply_and_wait, open_in_new_playground, real_time_playground, recorded_commands,
+    run_command, run_for_millis, seek, visible_state,
+};
 
 /// Returns a run of 1.9 s. A workload starts at 0.5 s, the leader is killed at 0.8 s, a write
 /// follows at 1.3 s, and the old leader restarts at 1.6 s.
 fn run_with_leader_failure() -> Playground {
-    let mut playground = playing(5, 7);
-    pass(&mut playground, 500);
-    act(&mut playground, "clients 4 keys 3 writes 50% every 20ms");
-    pass(&mut playground, 300);
+    let mut playground = real_time_playground(5, 7);
+    run_for_millis(&mut playground, 500);
+    run_command(&mut playground, "clients 4 keys 3 writes 50% every 20ms");
+    run_for_millis(&mut playground, 300);
     let leader = playground.view().summary.leader.unwrap();
-    act(&mut playground, &format!("kill {leader}"));
-    pass(&mut playground, 500);
-    act(&mut playground, "set color blue");
-    pass(&mut playground, 300);
-    act(&mut playground, &format!("restart {leader}"));
-    pass(&mut playground, 300);
+    run_command(&mut playground, &format!("kill {leader}"));
+    run_for_millis(&mut playground, 500);
+    run_command(&mut playground, "set color blue");
+    run_for_millis(&mut playground, 300);
+    run_command(&mut playground, &format!("restart {leader}"));
+    run_for_millis(&mut playground, 300);
     playground
 }
 
 /// Opens a link as a page does.
 fn from_link(link: &str) -> Playground {
-    opened(Bookmark::parse(link).unwrap())
+    open_in_new_playground(Bookmark::parse(link).unwrap())
 }
 
 #[test]
 fn seeking_back_and_forth_restores_both_instants() {
     let mut playground = run_with_leader_failure();
-    let present = shown(&playground);
+    let present = visible_state(&playground);
     let leader = playground.view().summary.leader;
     assert!(!playground.view().clock.past);
 
@@ -48,15 +51,15 @@ fn seeking_back_and_forth_restores_both_instants() {
     assert!(playground.view().clock.past);
     assert_ne!(playground.view().summary.leader, leader, "the old leader leads");
 
-    go(&mut playground, Input::SeekEnd).unwrap();
-    assert_eq!(shown(&playground), present);
+    apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
+    assert_eq!(visible_state(&playground), present);
 
     seek(&mut playground, 0);
     assert_eq!(playground.instant(), Instant::default());
 
     // Playing on from the past replays the recording.
-    pass(&mut playground, 1_900);
-    assert_eq!(shown(&playground), present);
+    run_for_millis(&mut playground, 1_900);
+    assert_eq!(visible_state(&playground), present);
 }
 
 #[test]
@@ -65,11 +68,11 @@ fn a_step_back_undoes_a_step() {
     playground.apply(Input::Step).unwrap();
 
     for _ in 0..40 {
-        let before = shown(&playground);
+        let before = visible_state(&playground);
 
         playground.apply(Input::Step).unwrap();
-        go(&mut playground, Input::StepBack).unwrap();
-        assert_eq!(shown(&playground), before);
+        apply_and_wait(&mut playground, Input::StepBack).unwrap();
+        assert_eq!(visible_state(&playground), before);
 
         playground.apply(Input::Step).unwrap();
     }
@@ -78,7 +81,7 @@ fn a_step_back_undoes_a_step() {
 #[test]
 fn acting_in_the_past_begins_a_branch_and_keeps_the_old_one() {
     let mut playground = run_with_leader_failure();
-    let present = shown(&playground);
+    let present = visible_state(&playground);
     seek(&mut playground, 790_000);
 
     // There's no n9.
@@ -87,64 +90,64 @@ fn acting_in_the_past_begins_a_branch_and_keeps_the_old_one() {
     assert_eq!(playground.view().branches.len(), 1, "a refused action begins no branch");
 
     // A valid action forks branch B from here.
-    act(&mut playground, "set shape circle");
+    run_command(&mut playground, "set shape circle");
     let view = playground.view();
     assert_eq!((view.branches.len(), view.clock.past), (2, false));
     assert_eq!(
         (view.branches[1].name.as_str(), view.branches[1].left),
         ("B", Some((0, Time::from_micros(790_000))))
     );
-    pass(&mut playground, 500);
-    let other = shown(&playground);
+    run_for_millis(&mut playground, 500);
+    let other = visible_state(&playground);
     assert_ne!(other, present);
 
     // Each branch keeps its own position and events.
-    go(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
     assert!(playground.view().clock.past, "it was left in the past");
-    go(&mut playground, Input::SeekEnd).unwrap();
-    assert_eq!(shown(&playground), present);
-    go(&mut playground, Input::Branch(1)).unwrap();
-    assert_eq!(shown(&playground), other);
+    apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
+    assert_eq!(visible_state(&playground), present);
+    apply_and_wait(&mut playground, Input::Branch(1)).unwrap();
+    assert_eq!(visible_state(&playground), other);
 
-    assert_eq!(go(&mut playground, Input::Branch(2)), Err(Problem::NoBranch));
+    assert_eq!(apply_and_wait(&mut playground, Input::Branch(2)), Err(Problem::NoBranch));
 }
 
 #[test]
 fn undo_reverts_the_last_action_and_keeps_it_on_the_old_branch() {
-    let mut playground = playing(3, 2);
-    pass(&mut playground, 400);
-    let before = shown(&playground);
+    let mut playground = real_time_playground(3, 2);
+    run_for_millis(&mut playground, 400);
+    let before = visible_state(&playground);
 
-    act(&mut playground, "kill n1");
-    pass(&mut playground, 400);
+    run_command(&mut playground, "kill n1");
+    run_for_millis(&mut playground, 400);
 
-    go(&mut playground, Input::Undo).unwrap();
-    assert_eq!(shown(&playground), before);
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    assert_eq!(visible_state(&playground), before);
     assert_eq!(playground.recording().actions.len(), 0);
-    assert_eq!(go(&mut playground, Input::Undo), Err(Problem::NothingToUndo));
+    assert_eq!(apply_and_wait(&mut playground, Input::Undo), Err(Problem::NothingToUndo));
 
-    go(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
     assert_eq!(playground.recording().actions.len(), 1, "it is kept on the other branch");
 }
 
 #[test]
 fn actions_done_together_are_undone_together() {
-    let mut playground = playing(3, 2);
-    pass(&mut playground, 400);
-    act(&mut playground, "kill n1");
-    let before = shown(&playground);
+    let mut playground = real_time_playground(3, 2);
+    run_for_millis(&mut playground, 400);
+    run_command(&mut playground, "kill n1");
+    let before = visible_state(&playground);
 
     // There's no n9, so only two kills are added to the first.
     let actions = [Action::Kill(NodeId(2)), Action::Kill(NodeId(9)), Action::Kill(NodeId(3))];
     playground.apply(Input::Together(actions.to_vec())).unwrap();
     assert_eq!(playground.recording().actions.len(), 3);
-    go(&mut playground, Input::Undo).unwrap();
-    assert_eq!(shown(&playground), before);
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    assert_eq!(visible_state(&playground), before);
 
     // Two separate actions at the same instant are undone separately.
-    act(&mut playground, "kill n2");
-    act(&mut playground, "kill n3");
-    go(&mut playground, Input::Undo).unwrap();
+    run_command(&mut playground, "kill n2");
+    run_command(&mut playground, "kill n3");
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
     assert_eq!(playground.recording().actions.len(), 2);
 
     // A group with no valid action is rejected.
@@ -168,7 +171,7 @@ fn a_recording_is_a_script_that_gives_the_same_run() {
 
     // The original has the same state at that instant.
     let mut rewound = playground;
-    go(&mut rewound, Input::Seek(last.at)).unwrap();
+    apply_and_wait(&mut rewound, Input::Seek(last.at)).unwrap();
     assert_eq!(rewound.digest(), cluster.digest());
 }
 
@@ -207,20 +210,20 @@ proptest! {
         script in prop::collection::vec((action(), 1_u64..150), 1..12),
         order in prop::collection::vec(0_usize..12, 1..8),
     ) {
-        let mut playground = playing(3, seed);
+        let mut playground = real_time_playground(3, seed);
         let mut stops = Vec::new();
         for (line, millis) in &script {
             let _may_be_refused = playground.apply(Input::Console(line.clone()));
-            pass(&mut playground, *millis);
-            stops.push(shown(&playground));
+            run_for_millis(&mut playground, *millis);
+            stops.push(visible_state(&playground));
             // An action at the instant of a stop would belong to that instant.
-            pass(&mut playground, 1);
+            run_for_millis(&mut playground, 1);
         }
 
         for at in order {
             let stop = &stops[at % stops.len()];
-            go(&mut playground, Input::Seek(stop.0.at)).unwrap();
-            prop_assert_eq!(&shown(&playground), stop);
+            apply_and_wait(&mut playground, Input::Seek(stop.0.at)).unwrap();
+            prop_assert_eq!(&visible_state(&playground), stop);
         }
 
         // The recording also round-trips through text.
@@ -233,9 +236,9 @@ proptest! {
 /// An action during a long seek is refused, so that the page stays responsive.
 #[test]
 fn an_action_during_a_long_seek_is_refused() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 30 keys 3 writes 50% every 2ms");
-    pass(&mut playground, 5_000);
+    let mut playground = real_time_playground(5, 7);
+    run_command(&mut playground, "clients 30 keys 3 writes 50% every 2ms");
+    run_for_millis(&mut playground, 5_000);
     assert!(
         playground.instant().events > 7 * u64::from(WORK_PER_PIECE),
         "{:?}",
@@ -244,24 +247,24 @@ fn an_action_during_a_long_seek_is_refused() {
 
     // Fork early, and reopen the run so that the long branch has to be replayed.
     seek(&mut playground, 50_000);
-    act(&mut playground, "kill n2");
-    let mut other = opened(playground.archive());
+    run_command(&mut playground, "kill n2");
+    let mut other = open_in_new_playground(playground.archive());
 
     // Start seeking to the end of the long branch.
-    go(&mut other, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut other, Input::Branch(0)).unwrap();
     other.apply(Input::SeekEnd).unwrap();
-    let before = shown(&other);
+    let before = visible_state(&other);
 
     let refused = other.apply(Input::Console("kill n1".to_string()));
     assert_eq!((refused, other.progress().is_some()), (Err(Problem::Seeking), true));
-    assert!(shown(&other) == before);
+    assert!(visible_state(&other) == before);
     assert_eq!(other.console(0).last().unwrap().text, Problem::Seeking.to_string());
 
     // After the seek, the action is added to the end of that branch without forking.
     while other.progress().is_some() {
         advance(&mut other, 16);
     }
-    act(&mut other, "kill n1");
+    run_command(&mut other, "kill n1");
     let branches = other.view().branches;
     assert_eq!(
         (branches.len(), branches[0].actions),
@@ -278,27 +281,27 @@ fn next_and_previous_agree_on_the_first_landmark_of_each_kind() {
     for landmark in [Landmark::Election, Landmark::Commit, Landmark::Fault, Landmark::Answer] {
         seek(&mut playground, 0);
         assert_eq!(playground.apply(Input::Previous(landmark)), Err(Problem::NoneBefore(landmark)));
-        go(&mut playground, Input::Next(landmark)).unwrap();
-        let first = shown(&playground);
+        apply_and_wait(&mut playground, Input::Next(landmark)).unwrap();
+        let first = visible_state(&playground);
         assert!(first.0 > Instant::default(), "{landmark}");
 
         // Going backward from the end stops at the same landmark.
         seek(&mut playground, 1_900_000);
         let mut count = 0;
-        while go(&mut playground, Input::Previous(landmark)).is_ok() {
+        while apply_and_wait(&mut playground, Input::Previous(landmark)).is_ok() {
             count += 1;
         }
-        assert_eq!(shown(&playground), first, "{landmark}: {count} steps back");
+        assert_eq!(visible_state(&playground), first, "{landmark}: {count} steps back");
 
         // So does going forward from one event before it.
-        go(&mut playground, Input::StepBack).unwrap();
-        go(&mut playground, Input::Next(landmark)).unwrap();
-        assert_eq!(shown(&playground), first);
+        apply_and_wait(&mut playground, Input::StepBack).unwrap();
+        apply_and_wait(&mut playground, Input::Next(landmark)).unwrap();
+        assert_eq!(visible_state(&playground), first);
     }
 
     // The first fault is the second action, which kills the leader.
     seek(&mut playground, 0);
-    go(&mut playground, Input::Next(Landmark::Fault)).unwrap();
+    apply_and_wait(&mut playground, Input::Next(Landmark::Fault)).unwrap();
     assert_eq!(
         playground.instant(),
         playground.recording().actions[1].when,
@@ -308,9 +311,9 @@ fn next_and_previous_agree_on_the_first_landmark_of_each_kind() {
 
 #[test]
 fn next_plays_into_the_future_to_find_a_landmark() {
-    let mut playground = playing(3, 2);
+    let mut playground = real_time_playground(3, 2);
 
-    go(&mut playground, Input::Next(Landmark::Election)).unwrap();
+    apply_and_wait(&mut playground, Input::Next(Landmark::Election)).unwrap();
     assert!(playground.view().summary.leader.is_some() && !playground.is_playing());
     assert!(!playground.is_past(), "it happens now");
     let elected = playground.instant();
@@ -318,58 +321,58 @@ fn next_plays_into_the_future_to_find_a_landmark() {
     // A correct cluster has no violation, so the search gives up after 60 s.
     let violation = Landmark::Violation;
     assert_eq!(
-        go(&mut playground, Input::Next(violation)),
+        apply_and_wait(&mut playground, Input::Next(violation)),
         Err(Problem::NoneAfter(violation)),
         "a sound cluster"
     );
     assert_eq!(playground.now(), elected.at + Duration::from_secs(60));
 
-    go(&mut playground, Input::Previous(Landmark::Election)).unwrap();
+    apply_and_wait(&mut playground, Input::Previous(Landmark::Election)).unwrap();
     assert_eq!(playground.instant(), elected);
 }
 
 #[test]
 fn a_long_seek_is_done_in_pieces_and_can_be_cancelled() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 8 keys 3 writes 50% every 5ms");
-    pass(&mut playground, 9_000);
-    let end = shown(&playground);
+    let mut playground = real_time_playground(5, 7);
+    run_command(&mut playground, "clients 8 keys 3 writes 50% every 5ms");
+    run_for_millis(&mut playground, 9_000);
+    let end = visible_state(&playground);
     assert!(end.0.events > 4 * u64::from(WORK_PER_PIECE), "{} events", end.0.events);
 
     // Far from the beginning, and before the first keyframe.
     let target = Time::from_micros(end.0.at.as_micros() / 3);
     playground.apply(Input::Seek(target)).unwrap();
     assert!(
-        playground.progress().is_some() && shown(&playground) == end,
+        playground.progress().is_some() && visible_state(&playground) == end,
         "the seek is in progress"
     );
 
     // Canceling the seek leaves the run where it was.
     playground.apply(Input::GiveUp).unwrap();
     advance(&mut playground, 16);
-    assert!(playground.progress().is_none() && shown(&playground) == end);
+    assert!(playground.progress().is_none() && visible_state(&playground) == end);
 
     // An action during a short seek is done at its destination.
     playground.apply(Input::Seek(target)).unwrap();
-    act(&mut playground, "kill n1");
+    run_command(&mut playground, "kill n1");
     assert_eq!(playground.recording().actions.last().unwrap().when.at, target);
 }
 
 /// The view that `shown` returns includes the space-time diagram.
 #[test]
 fn repeating_a_recorded_action_restores_the_view_without_forking() {
-    let mut playground = playing(5, 7);
-    pass(&mut playground, 500);
+    let mut playground = real_time_playground(5, 7);
+    run_for_millis(&mut playground, 500);
     let spot = playground.spot();
-    act(&mut playground, "kill n1");
-    let end = shown(&playground);
+    run_command(&mut playground, "kill n1");
+    let end = visible_state(&playground);
 
     // Go back to just before the kill.
-    go(&mut playground, Input::Return(spot)).unwrap();
-    assert_ne!(shown(&playground), end);
+    apply_and_wait(&mut playground, Input::Return(spot)).unwrap();
+    assert_ne!(visible_state(&playground), end);
 
-    act(&mut playground, "kill n1");
-    assert_eq!((shown(&playground), playground.view().branches.len()), (end, 1));
+    run_command(&mut playground, "kill n1");
+    assert_eq!((visible_state(&playground), playground.view().branches.len()), (end, 1));
 }
 
 /// An action at the same instant as the last event has exactly one timeline mark, however that
@@ -381,11 +384,11 @@ fn an_action_at_the_last_instant_is_marked_once() {
         marks.map(|mark| (mark.at, mark.kind)).collect::<Vec<_>>()
     };
 
-    let mut playground = playing(5, 1);
-    pass(&mut playground, 400);
-    go(&mut playground, Input::Step).unwrap();
-    act(&mut playground, "kill n1");
-    act(&mut playground, "partition n2 n3");
+    let mut playground = real_time_playground(5, 1);
+    run_for_millis(&mut playground, 400);
+    apply_and_wait(&mut playground, Input::Step).unwrap();
+    run_command(&mut playground, "kill n1");
+    run_command(&mut playground, "partition n2 n3");
     let expected = marks(&playground);
 
     let mut other = from_link(&playground.bookmark().to_fragment());
@@ -393,15 +396,15 @@ fn an_action_at_the_last_instant_is_marked_once() {
 
     for playground in [&mut playground, &mut other] {
         seek(playground, 200_000);
-        go(playground, Input::SeekEnd).unwrap();
+        apply_and_wait(playground, Input::SeekEnd).unwrap();
         assert_eq!(marks(playground), expected, "after seeking");
 
-        go(playground, Input::Undo).unwrap();
-        act(playground, "partition n2 n3");
+        apply_and_wait(playground, Input::Undo).unwrap();
+        run_command(playground, "partition n2 n3");
         assert_eq!(marks(playground), expected, "after undoing and repeating");
 
-        go(playground, Input::Play).unwrap();
-        pass(playground, 100);
+        apply_and_wait(playground, Input::Play).unwrap();
+        run_for_millis(playground, 100);
     }
     assert_eq!(marks(&other), marks(&playground), "after playing on");
 }
@@ -411,15 +414,15 @@ fn an_action_at_the_last_instant_is_marked_once() {
 fn only_recently_shown_branches_stay_unfolded_but_all_can_be_restored() {
     const BRANCH_COUNT: u64 = 20;
     let mut playground = run_with_leader_failure();
-    let mut ends = vec![shown(&playground)];
+    let mut ends = vec![visible_state(&playground)];
 
     // Fork repeatedly from the first branch, and remember how each fork ends.
     for number in 1..BRANCH_COUNT {
-        go(&mut playground, Input::Branch(0)).unwrap();
+        apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
         seek(&mut playground, 300_000 + number * 50_000);
-        act(&mut playground, &format!("set story {number}"));
-        pass(&mut playground, 100);
-        ends.push(shown(&playground));
+        run_command(&mut playground, &format!("set story {number}"));
+        run_for_millis(&mut playground, 100);
+        ends.push(visible_state(&playground));
     }
 
     let unfolded = |playground: &Playground| {
@@ -434,18 +437,18 @@ fn only_recently_shown_branches_stay_unfolded_but_all_can_be_restored() {
 
     // Every fork can be shown again without exceeding the limit.
     for (number, end) in ends.iter().enumerate().skip(1) {
-        go(&mut playground, Input::Branch(number)).unwrap();
-        assert!(shown(&playground) == *end, "branch {number}");
+        apply_and_wait(&mut playground, Input::Branch(number)).unwrap();
+        assert!(visible_state(&playground) == *end, "branch {number}");
         assert!(unfolded(&playground) <= MAX_UNFOLDED_BRANCHES);
     }
 }
 
 #[test]
 fn consecutive_undos_keep_only_the_original_branch_and_the_current_one() {
-    let mut playground = playing(5, 2);
+    let mut playground = real_time_playground(5, 2);
     for node in 1..=3 {
-        pass(&mut playground, 300);
-        act(&mut playground, &format!("kill n{node}"));
+        run_for_millis(&mut playground, 300);
+        run_command(&mut playground, &format!("kill n{node}"));
     }
     let remaining_branches = |playground: &Playground| {
         let branches = playground.view().branches.into_iter().filter(|branch| !branch.is_gone);
@@ -454,12 +457,12 @@ fn consecutive_undos_keep_only_the_original_branch_and_the_current_one() {
 
     // Each undo forks a branch, but the intermediate branches B and C are discarded.
     for _ in 0..3 {
-        go(&mut playground, Input::Undo).unwrap();
+        apply_and_wait(&mut playground, Input::Undo).unwrap();
     }
     assert_eq!(remaining_branches(&playground), [("A".to_string(), 3), ("D".to_string(), 0)]);
 
     // The archive has only the two, with D as a fork of A.
-    act(&mut playground, "kill n5");
+    run_command(&mut playground, "kill n5");
     let archive = playground.archive();
     assert_eq!((archive.branches.len(), archive.current), (2, 1));
     assert_eq!(archive.branches[1].left.map(|(from, _)| from), Some(0));
@@ -468,13 +471,13 @@ fn consecutive_undos_keep_only_the_original_branch_and_the_current_one() {
 #[test]
 fn deleting_a_branch_reattaches_its_forks_to_its_parent() {
     // Branch 1 forks from branch 0, and branch 2 forks from branch 1.
-    let mut playground = playing(5, 2);
-    pass(&mut playground, 300);
-    act(&mut playground, "kill n1");
-    go(&mut playground, Input::Undo).unwrap();
-    act(&mut playground, "kill n2");
-    go(&mut playground, Input::Undo).unwrap();
-    act(&mut playground, "kill n3");
+    let mut playground = real_time_playground(5, 2);
+    run_for_millis(&mut playground, 300);
+    run_command(&mut playground, "kill n1");
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    run_command(&mut playground, "kill n2");
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+    run_command(&mut playground, "kill n3");
 
     // Neither the current branch nor an unknown one can be deleted.
     assert_eq!(playground.apply(Input::Delete(2)), Err(Problem::NoBranch));
@@ -486,7 +489,7 @@ fn deleting_a_branch_reattaches_its_forks_to_its_parent() {
     assert_eq!(branches[2].left.map(|(from, _)| from), Some(0));
 
     // The deleted branch isn't saved.
-    let other = opened(playground.archive());
+    let other = open_in_new_playground(playground.archive());
     assert_eq!(other.view().branches.len(), 2);
     assert_eq!(other.digest(), playground.digest());
 }

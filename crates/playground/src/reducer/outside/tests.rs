@@ -4,11 +4,11 @@ use kvorum_script::Curl;
 use kvorum_sim::cluster::{Answer, Operation};
 
 use super::{OutsideAnswer, Ticket};
-use crate::tests::driver::{advance, commands, playing};
+use crate::tests::driver::{advance, real_time_playground, recorded_commands};
 use crate::{Input, Playground, Problem};
 
 fn cluster_with_leader() -> Playground {
-    let mut playground = playing(3, 1);
+    let mut playground = real_time_playground(3, 1);
     pass(&mut playground, 1_000);
     playground
 }
@@ -36,7 +36,7 @@ fn concurrent_requests_get_separate_clients_and_responses() {
 
     send(&mut playground, 7, "set", "key=a&value=1").unwrap();
     send(&mut playground, 9, "set", "key=b&value=2").unwrap();
-    assert_eq!(commands(&playground), ["as c1 set a 1", "as c2 set b 2"]);
+    assert_eq!(recorded_commands(&playground), ["as c1 set a 1", "as c2 set b 2"]);
     assert_eq!(playground.take_outside_answers(), []);
 
     pass(&mut playground, 500);
@@ -47,7 +47,7 @@ fn concurrent_requests_get_separate_clients_and_responses() {
 
     // c1 is idle again, so the next request reuses it.
     send(&mut playground, 10, "get", "key=a").unwrap();
-    assert_eq!(commands(&playground)[2], "as c1 get a");
+    assert_eq!(recorded_commands(&playground)[2], "as c1 get a");
 }
 
 #[test]

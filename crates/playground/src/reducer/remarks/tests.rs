@@ -5,13 +5,13 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
-use crate::tests::driver::{act, pass, playing};
+use crate::tests::driver::{real_time_playground, run_command, run_for_millis};
 use crate::{Input, Playground, branch_to_compare};
 
 /// Three nodes, paused after this many milliseconds.
 fn paused_after(millis: u64) -> Playground {
-    let mut playground = playing(3, 1);
-    pass(&mut playground, millis);
+    let mut playground = real_time_playground(3, 1);
+    run_for_millis(&mut playground, millis);
     playground
 }
 
@@ -27,7 +27,7 @@ fn every_step_produces_a_numbered_remark_that_is_a_full_sentence() {
     for seed in 1..=6 {
         let mut playground = Playground::new(3, seed);
         playground.apply(Input::Pause).unwrap();
-        act(&mut playground, "set color green");
+        run_command(&mut playground, "set color green");
 
         for number in 1..=400 {
             playground.apply(Input::Step).unwrap();
@@ -60,7 +60,7 @@ fn heartbeats_and_their_responses_get_remarks() {
 #[test]
 fn a_step_mentions_the_leaders_new_entry_only_once() {
     let mut playground = paused_after(900);
-    act(&mut playground, "set taste sweet");
+    run_command(&mut playground, "set taste sweet");
 
     let mut remarks = (0..100).map(|_| {
         playground.apply(Input::Step).unwrap();
@@ -98,7 +98,7 @@ fn undo_describes_the_action_in_plain_words() {
         ("snapshot every 5", "Your last step was undone."),
     ] {
         let mut playground = paused_after(500);
-        act(&mut playground, line);
+        run_command(&mut playground, line);
 
         playground.apply(Input::Undo).unwrap();
 

@@ -5,13 +5,16 @@ use kvorum_script::recording::{Instant, TimedAction};
 
 use super::*;
 use crate::jobs::WORK_PER_PIECE;
-use crate::tests::driver::{act, advance, go, opened, pass, playing, shown};
+use crate::tests::driver::{
+    advance, apply_and_wait, open_in_new_playground, real_time_playground, run_command,
+    run_for_millis, visible_state,
+};
 use crate::view::{Speed, Status};
 use crate::{Bookmark, Input, Introduction};
 
 /// A run so long that opening it takes several pieces.
 fn long_run() -> Archive {
-    let mut playground = playing(5, 3);
+    let mut playground = real_time_playground(5, 3);
     playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
     for _ in 0..12 {
         advance(&mut playground, 16);
@@ -23,17 +26,17 @@ fn long_run() -> Archive {
 
 /// Three branches, of which the last is shown.
 fn three_branches() -> Playground {
-    let mut playground = playing(3, 7);
+    let mut playground = real_time_playground(3, 7);
     for (at, line) in [(900, "heal"), (700, "kill n1"), (500, "kill n2")] {
         let wanted = Time::ZERO + Duration::from_millis(at);
-        go(&mut playground, Input::Seek(wanted)).unwrap();
+        apply_and_wait(&mut playground, Input::Seek(wanted)).unwrap();
         let missing = wanted.since(playground.now());
-        pass(&mut playground, missing.as_millis());
-        act(&mut playground, line);
-        pass(&mut playground, 1_000 - at);
+        run_for_millis(&mut playground, missing.as_millis());
+        run_command(&mut playground, line);
+        run_for_millis(&mut playground, 1_000 - at);
     }
-    go(&mut playground, Input::Branch(0)).unwrap();
-    go(&mut playground, Input::Branch(2)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(2)).unwrap();
     assert_eq!(playground.view().branches.len(), 3);
     playground
 }
@@ -49,9 +52,9 @@ fn finish_opening(playground: &mut Playground) {
 #[test]
 fn seeking_is_rejected_while_a_run_is_opening() {
     let archive = long_run();
-    for mut playground in [three_branches(), playing(3, 7)] {
-        pass(&mut playground, 100);
-        let before = shown(&playground);
+    for mut playground in [three_branches(), real_time_playground(3, 7)] {
+        run_for_millis(&mut playground, 100);
+        let before = visible_state(&playground);
         playground.apply(Input::Open(Box::new(archive.clone()))).unwrap();
 
         for micros in [900_000, 700_000, 770_000] {
@@ -62,7 +65,7 @@ fn seeking_is_rejected_while_a_run_is_opening() {
             );
             advance(&mut playground, 16);
         }
-        assert_eq!(shown(&playground), before, "nothing has moved");
+        assert_eq!(visible_state(&playground), before, "nothing has moved");
 
         // The rejected seeks don't affect the run that opens.
         finish_opening(&mut playground);
@@ -71,14 +74,14 @@ fn seeking_is_rejected_while_a_run_is_opening() {
         assert_eq!(now.branches, archive.branches, "what was opened is shown, where it was left");
 
         // It can be stored and opened again.
-        assert_eq!(opened(now).digest(), playground.digest());
+        assert_eq!(open_in_new_playground(now).digest(), playground.digest());
     }
 }
 
 #[test]
 fn changes_to_the_current_run_are_rejected_while_another_is_opening() {
     let mut playground = three_branches();
-    let before = shown(&playground);
+    let before = visible_state(&playground);
     playground.apply(Input::Open(Box::new(long_run()))).unwrap();
 
     let inputs = [
@@ -98,8 +101,8 @@ fn changes_to_the_current_run_are_rejected_while_another_is_opening() {
     }
 
     // Inputs that don't change the run are accepted: help, a pause, a speed.
-    act(&mut playground, "help");
-    assert_eq!(shown(&playground), before);
+    run_command(&mut playground, "help");
+    assert_eq!(visible_state(&playground), before);
     playground.apply(Input::Pause).unwrap();
     playground.apply(Input::Speed(Speed::new(77))).unwrap();
 
@@ -113,11 +116,11 @@ fn changes_to_the_current_run_are_rejected_while_another_is_opening() {
 fn starting_a_new_run_cancels_an_opening() {
     let begin: [fn(&mut Playground); 2] = [
         |playground| playground.apply(Input::Restart { nodes: 7, seed: 5 }).unwrap(),
-        |playground| act(playground, "cluster 7 seed 5"),
+        |playground| run_command(playground, "cluster 7 seed 5"),
     ];
 
     for begin in begin {
-        let mut playground = playing(3, 7);
+        let mut playground = real_time_playground(3, 7);
         playground.apply(Input::Open(Box::new(long_run()))).unwrap();
         advance(&mut playground, 16);
 
@@ -138,7 +141,7 @@ fn starting_a_new_run_cancels_an_opening() {
 #[test]
 fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
     let requests = 6_000;
-    let mut recording = playing(3, 7).recording().clone();
+    let mut recording = real_time_playground(3, 7).recording().clone();
     let set = kvorum_script::parse_command("set a b").unwrap();
     let Some(kvorum_script::Command::Act { action, .. }) = set else { panic!("an action") };
     let when = Instant::default();
@@ -147,7 +150,7 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
     let bookmark = Bookmark::new(recording, shown);
 
     // No single frame does more than one piece of work.
-    let mut playground = playing(3, 1);
+    let mut playground = real_time_playground(3, 1);
     playground.apply(Input::Open(Box::new(bookmark.into()))).unwrap();
     let mut before = 0;
     while let Some(Job::Opening(opening)) = &playground.job {
@@ -165,11 +168,11 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
 
 #[test]
 fn a_shared_run_keeps_its_introduction_and_opens_at_the_chosen_start() {
-    let mut playground = playing(3, 1);
-    pass(&mut playground, 400);
-    act(&mut playground, "kill n1");
+    let mut playground = real_time_playground(3, 1);
+    run_for_millis(&mut playground, 400);
+    run_command(&mut playground, "kill n1");
     let last = playground.now();
-    pass(&mut playground, 300);
+    run_for_millis(&mut playground, 300);
 
     // The introduction replaces the default title.
     assert_eq!(playground.title(), "3 nodes, seed 1");
@@ -183,7 +186,7 @@ fn a_shared_run_keeps_its_introduction_and_opens_at_the_chosen_start() {
         (LinkStart::LastAction, last),
     ] {
         let link = Bookmark { start, ..playground.bookmark() }.to_fragment();
-        let other = opened(Bookmark::parse(&link).unwrap());
+        let other = open_in_new_playground(Bookmark::parse(&link).unwrap());
         assert_eq!((other.now(), other.end()), (at, playground.end()), "{start:?}");
         assert_eq!(other.introduction(), &introduction);
 
@@ -192,17 +195,17 @@ fn a_shared_run_keeps_its_introduction_and_opens_at_the_chosen_start() {
         assert_eq!(is_down, start == LinkStart::Shared, "{start:?}");
 
         // Saving and reopening it keeps the position and the introduction.
-        let again = opened(Archive::parse(&other.archive().to_string()).unwrap());
+        let again = open_in_new_playground(Archive::parse(&other.archive().to_string()).unwrap());
         assert_eq!((again.now(), again.introduction()), (at, &introduction));
     }
 }
 
 #[test]
 fn a_film_samples_a_time_range_at_even_intervals_without_moving_the_run() {
-    let mut playground = playing(3, 1);
-    pass(&mut playground, 900);
+    let mut playground = real_time_playground(3, 1);
+    run_for_millis(&mut playground, 900);
     let (from, to) = (Time::from_micros(300_000), Time::from_micros(800_000));
-    let before = shown(&playground);
+    let before = visible_state(&playground);
 
     let mut film = playground.film((from, to), 6);
     let mut frames = Vec::new();
@@ -213,5 +216,5 @@ fn a_film_samples_a_time_range_at_even_intervals_without_moving_the_run() {
     let at: Vec<u64> = frames.iter().map(|frame| frame.at.as_millis()).collect();
     assert_eq!(at, [300, 400, 500, 600, 700, 800]);
     assert!(frames.iter().any(|frame| frame.view.summary.leader.is_some()));
-    assert_eq!(shown(&playground), before, "the run itself stays where it is");
+    assert_eq!(visible_state(&playground), before, "the run itself stays where it is");
 }

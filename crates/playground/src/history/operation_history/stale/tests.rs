@@ -7,7 +7,7 @@ use test_support::sweep;
 
 use crate::history::operation_history::OperationHistory;
 use crate::history::stale_reads::StaleReads;
-use crate::tests::driver::{act, go, pass, play_script};
+use crate::tests::driver::{apply_and_wait, playground_after_script, run_command, run_for_millis};
 use crate::{Input, Playground, ViewSource};
 
 const N1_LEADS: &str = "cluster 3 seed 7\nhold elections\ntimeout n1\nwait leader\n";
@@ -16,7 +16,7 @@ const READ_AFTER_FAILED_CAS: &str =
 
 /// Plays `script` on a three-node cluster in which n1 is the leader.
 fn play_with_leader(script: &str) -> Playground {
-    play_script(&format!("{N1_LEADS}{script}"))
+    playground_after_script(&format!("{N1_LEADS}{script}"))
 }
 
 /// The note that marks the latest request as a stale read, if it has one.
@@ -50,8 +50,8 @@ fn the_caption_says_that_a_read_was_stale() {
     // A modified cluster gets its captions from the event log instead of the story.
     let captions = ["", "rule read-confirmation off\n"].map(|setup| {
         let mut playground = play_with_leader(&format!("{setup}{READ_AFTER_FAILED_CAS}"));
-        go(&mut playground, Input::StepBack).unwrap();
-        go(&mut playground, Input::SeekEnd).unwrap();
+        apply_and_wait(&mut playground, Input::StepBack).unwrap();
+        apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
 
         playground.director().beat().unwrap().text.clone()
     });
@@ -65,14 +65,14 @@ fn a_stale_read_stays_marked_after_it_has_left_the_history() {
     let read_at = playground.now();
 
     // Push the read out of the history with other operations.
-    act(&mut playground, "clients 8 keys 8 writes 50% every 5ms");
-    pass(&mut playground, 2_000);
+    run_command(&mut playground, "clients 8 keys 8 writes 50% every 5ms");
+    run_for_millis(&mut playground, 2_000);
     assert!(playground.operations().since > read_at);
     assert_eq!(latest_stale_mark(&playground).as_deref(), Some("b was saved"));
 
     // A new stale read is marked too, but the write that it missed is no longer known.
-    act(&mut playground, "get x from n3 stale &");
-    pass(&mut playground, 50);
+    run_command(&mut playground, "get x from n3 stale &");
+    run_for_millis(&mut playground, 50);
     assert_eq!(latest_stale_mark(&playground).as_deref(), Some("it had changed"));
 }
 
@@ -102,17 +102,18 @@ fn a_response_is_marked_stale_exactly_when_the_counter_rises() {
     // With seed 343, many older requests finish right after a read.
     for seed in (0..sweep::size(20, 400)).chain([343]) {
         let mut rng = Rng::new(seed, 0);
-        let mut playground = play_script(&format!("cluster 3 seed {seed}\nwait leader\n"));
+        let mut playground =
+            playground_after_script(&format!("cluster 3 seed {seed}\nwait leader\n"));
 
         for step in 0..40 {
             // Perform a random write or fault.
-            act(&mut playground, &random_line(&mut rng));
-            pass(&mut playground, rng.range(1..=80));
+            run_command(&mut playground, &random_line(&mut rng));
+            run_for_millis(&mut playground, rng.range(1..=80));
 
             // Read from a random node, and see whether the checker counts the read as stale.
             let count_before = playground.run().count(Metric::StaleReads);
-            act(&mut playground, &format!("get x from n{} stale &", rng.range(1..=3)));
-            pass(&mut playground, 40);
+            run_command(&mut playground, &format!("get x from n{} stale &", rng.range(1..=3)));
+            run_for_millis(&mut playground, 40);
             let is_counted = playground.run().count(Metric::StaleReads) > count_before;
 
             // The mark must agree. Inferring from responses alone may miss a stale read, but must

@@ -34,7 +34,7 @@ fn each_kind_of_violation_lists_the_facts_that_contradict_each_other() {
     ];
 
     let listing = scripts.iter().fold(String::new(), |text, (script, property)| {
-        let mut playground = play_script(script);
+        let mut playground = playground_after_script(script);
         text + property + "\n" + &list_contradicting_facts(&mut playground, property) + "\n"
     });
     expect![[r#"
@@ -80,7 +80,7 @@ fn list_facts_for_evidence(
     property: Property,
     evidence: impl Fn(&CausalReplay) -> Evidence,
 ) -> String {
-    let playground = play_script(script);
+    let playground = playground_after_script(script);
     let recording = &playground.history().recording;
     let mut replay = CausalReplay::new(recording, Behavior::NEWEST);
     assert!(replay.advance_to(recording, playground.context.run.playback.position(), u64::MAX));
@@ -107,7 +107,7 @@ fn two_leaders_in_a_term_are_listed_with_their_votes() {
     let listing = [without_majority, VOTE_LOST_IN_CRASH, VOTE_LOST_IN_WIPE].into_iter().fold(
         String::new(),
         |text, script| {
-            let mut playground = play_script(script);
+            let mut playground = playground_after_script(script);
             text + &list_contradicting_facts(&mut playground, "election-safety") + "\n"
         },
     );
@@ -130,7 +130,7 @@ fn two_leaders_in_a_term_are_listed_with_their_votes() {
 
 #[test]
 fn the_causes_of_two_leaders_lead_to_both_elections() {
-    let mut playground = play_script(VOTE_LOST_IN_WIPE);
+    let mut playground = playground_after_script(VOTE_LOST_IN_WIPE);
     // This also asserts that the explanation is causally closed.
     list_contradicting_facts(&mut playground, "election-safety");
 
@@ -164,7 +164,7 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
 /// The snapshot shows the two votes, followed by the events that led to them.
 #[test]
 fn a_double_vote_is_traced_to_the_disabled_rule_and_the_crash() {
-    let mut playground = play_script(VOTE_LOST_IN_CRASH);
+    let mut playground = playground_after_script(VOTE_LOST_IN_CRASH);
 
     let listing = list_contradicting_facts(&mut playground, "one-vote")
         + &list_causes(&mut playground, "one-vote");
@@ -243,7 +243,8 @@ fn a_wrong_or_missing_membership_response_is_listed_with_the_committed_configura
         rule read-confirmation off\ntimeout n1\nwait leader\nset color blue\nwait 200ms\n\
         partition n1 n2 | n3 n4 n5\nwait until leader n4\nmembers n2 n3 n4 n5 via n4\n\
         members n1 n2 n3 n4 n5 via n1\n";
-    let listing = list_contradicting_facts(&mut play_script(wrong_response), "answered-changes");
+    let listing =
+        list_contradicting_facts(&mut playground_after_script(wrong_response), "answered-changes");
 
     // This change succeeds, so make up evidence that the client never got a response.
     let add_learner = "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\n";

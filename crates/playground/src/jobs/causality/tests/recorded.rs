@@ -10,7 +10,7 @@ use kvorum_script::Question;
 use test_support::sweep;
 
 use super::{REPLAY_WORK_PER_PIECE, ask, listing};
-use crate::tests::driver::{advance, go};
+use crate::tests::driver::{advance, apply_and_wait};
 use crate::view::Speed;
 use crate::{Input, Playground};
 
@@ -164,7 +164,7 @@ fn golden_section(run: Run) -> String {
 
     // Go backward first, so that hardly any question can reuse the previous replay.
     for at in ASKED_AT.into_iter().rev() {
-        go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
+        apply_and_wait(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
         writeln!(text, " {at} s").unwrap();
         text += &digest_answers(&mut playground);
 

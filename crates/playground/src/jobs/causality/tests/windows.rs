@@ -7,7 +7,7 @@ use test_support::sweep;
 
 use super::super::{REPLAY_WORK_PER_PIECE, ReplayWindow, causal_slice};
 use super::ask;
-use crate::tests::driver::{act, advance};
+use crate::tests::driver::{advance, run_command};
 use crate::view::{Speed, Spot};
 use crate::{Input, Playground};
 
@@ -48,9 +48,9 @@ fn a_window_gives_the_same_answers_as_a_full_replay() {
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
         playground.context.run.branches[0].history.set_keyframe_interval(3_000);
         playground.apply(Input::Speed(Speed::new(50_000))).unwrap();
-        act(&mut playground, "clients 4 keys 3 writes 60% every 40ms");
-        act(&mut playground, "snapshot every 60");
-        act(&mut playground, if seed % 2 == 0 { "chaos 30%" } else { "chaos 5%" });
+        run_command(&mut playground, "clients 4 keys 3 writes 60% every 40ms");
+        run_command(&mut playground, "snapshot every 60");
+        run_command(&mut playground, if seed % 2 == 0 { "chaos 30%" } else { "chaos 5%" });
 
         // Play for 24 seconds, with a few commands along the way.
         for second in 1..=24 {

@@ -12,31 +12,32 @@ fn a_link_opens_elsewhere_at_the_same_instant() {
     seek(&mut playground, 790_000);
     let link = playground.bookmark().to_fragment();
 
-    let mut other = playing(3, 1);
-    pass(&mut other, 100);
-    go(&mut other, Input::Open(Box::new(Bookmark::parse(&link).unwrap().into()))).unwrap();
-    assert_eq!(shown(&other), shown(&playground));
+    let mut other = real_time_playground(3, 1);
+    run_for_millis(&mut other, 100);
+    apply_and_wait(&mut other, Input::Open(Box::new(Bookmark::parse(&link).unwrap().into())))
+        .unwrap();
+    assert_eq!(visible_state(&other), visible_state(&playground));
     assert!(other.view().clock.past && !other.is_playing());
 
     // The link also has the actions that come after the shared instant.
-    go(&mut other, Input::SeekEnd).unwrap();
+    apply_and_wait(&mut other, Input::SeekEnd).unwrap();
     let last = playground.recording().actions.last().unwrap().when;
-    go(&mut playground, Input::Seek(last.at)).unwrap();
-    assert_eq!(shown(&other), shown(&playground), "the link has all actions");
+    apply_and_wait(&mut playground, Input::Seek(last.at)).unwrap();
+    assert_eq!(visible_state(&other), visible_state(&playground), "the link has all actions");
 
     assert!(link.len() < 400, "{} characters", link.len());
 }
 
 #[test]
 fn canceling_an_opening_leaves_the_current_run_unchanged() {
-    let mut other = playing(3, 1);
-    pass(&mut other, 300);
-    let before = shown(&other);
+    let mut other = real_time_playground(3, 1);
+    run_for_millis(&mut other, 300);
+    let before = visible_state(&other);
 
     other.apply(Input::Open(Box::new(run_with_leader_failure().bookmark().into()))).unwrap();
     other.apply(Input::GiveUp).unwrap();
 
-    assert!(shown(&other) == before);
+    assert!(visible_state(&other) == before);
 }
 
 #[test]
@@ -96,7 +97,7 @@ fn a_run_that_replays_differently_keeps_its_action_times_and_reports_the_differe
         bookmark.digest = digest;
 
         let other = from_link(&bookmark.to_fragment());
-        assert_eq!(shown(&other), shown(&original));
+        assert_eq!(visible_state(&other), visible_state(&original));
         assert_eq!(other.recording(), original.recording());
         assert_eq!(
             other.view().branches[0].differs_from,
@@ -124,7 +125,7 @@ fn a_link_from_an_incompatible_simulation_is_replayed_by_action_times() {
 
     let lines =
         ["rule check-quorum off", "partition n3", "set color blue", "heal", "set shape round"];
-    assert_eq!(commands(&playground), lines);
+    assert_eq!(recorded_commands(&playground), lines);
 
     let shown = Bookmark::parse(link).unwrap().shown;
     assert_eq!(playground.instant().at, shown.at);
@@ -150,15 +151,15 @@ fn every_branch_of_an_old_archive_keeps_its_actions_and_length() {
                 .all(|branch| now.branches[branch].played.at == archived.branches[branch].played.at)
     };
 
-    let mut playground = opened(archived.clone());
+    let mut playground = open_in_new_playground(archived.clone());
     assert!(is_intact(&playground), "the other branch was not played yet");
 
     for branch in [0, 1] {
-        go(&mut playground, Input::Branch(branch)).unwrap();
+        apply_and_wait(&mut playground, Input::Branch(branch)).unwrap();
         assert_eq!(playground.now(), archived.branches[branch].shown.at);
 
         // Replaying the branch reveals the difference, which comes after event 483.
-        go(&mut playground, Input::SeekEnd).unwrap();
+        apply_and_wait(&mut playground, Input::SeekEnd).unwrap();
         let differences: Vec<_> =
             playground.view().branches.iter().map(|branch| branch.differs_from).collect();
         assert!(differences[branch].is_some_and(|event| event > 483), "{differences:?}");
@@ -166,8 +167,8 @@ fn every_branch_of_an_old_archive_keeps_its_actions_and_length() {
 
         // A reload keeps everything, and does not repeat the remark.
         let text = playground.archive().to_string();
-        let reloaded = opened(Archive::parse(&text).unwrap());
-        assert_eq!(shown(&reloaded), shown(&playground));
+        let reloaded = open_in_new_playground(Archive::parse(&text).unwrap());
+        assert_eq!(visible_state(&reloaded), visible_state(&playground));
         assert_eq!(reloaded.archive().to_string(), text);
         assert_eq!(reloaded.view().branches, playground.view().branches);
         assert_eq!(reloaded.remark(), None);
@@ -182,10 +183,10 @@ fn a_link_to_just_before_an_action_opens_there() {
     let times: Vec<Time> = playground.recording().actions.iter().map(|act| act.when.at).collect();
 
     for at in times {
-        go(&mut playground, Input::Seek(at - Duration::from_micros(1))).unwrap();
+        apply_and_wait(&mut playground, Input::Seek(at - Duration::from_micros(1))).unwrap();
 
         let other = from_link(&playground.bookmark().to_fragment());
-        assert_eq!(shown(&other), shown(&playground));
+        assert_eq!(visible_state(&other), visible_state(&playground));
     }
 }
 
@@ -194,24 +195,24 @@ fn a_stored_run_continues_where_it_was_left() {
     // Store a run that's playing on a second, renamed branch.
     let mut playground = run_with_leader_failure();
     seek(&mut playground, 790_000);
-    act(&mut playground, "set shape circle");
-    pass(&mut playground, 500);
+    run_command(&mut playground, "set shape circle");
+    run_for_millis(&mut playground, 500);
     playground.apply(Input::Rename(1, " what\n if ".to_string())).unwrap();
     assert_eq!(playground.apply(Input::Rename(1, " ".to_string())), Err(Problem::NoName));
     playground.apply(Input::Play).unwrap();
     let text = playground.archive().to_string();
 
-    let mut other = opened(Archive::parse(&text).unwrap());
-    assert_eq!(shown(&other), shown(&playground));
+    let mut other = open_in_new_playground(Archive::parse(&text).unwrap());
+    assert_eq!(visible_state(&other), visible_state(&playground));
     assert!(other.is_playing());
     assert_eq!(other.archive().to_string(), text);
     assert_eq!(other.view().branches, playground.view().branches);
 
     // The first branch is restored too, and both copies continue identically.
-    go(&mut other, Input::Branch(0)).unwrap();
-    go(&mut playground, Input::Branch(0)).unwrap();
-    assert_eq!(shown(&other), shown(&playground), "the other branch too");
-    pass(&mut other, 20);
-    pass(&mut playground, 20);
-    assert_eq!(shown(&other), shown(&playground));
+    apply_and_wait(&mut other, Input::Branch(0)).unwrap();
+    apply_and_wait(&mut playground, Input::Branch(0)).unwrap();
+    assert_eq!(visible_state(&other), visible_state(&playground), "the other branch too");
+    run_for_millis(&mut other, 20);
+    run_for_millis(&mut playground, 20);
+    assert_eq!(visible_state(&other), visible_state(&playground));
 }
