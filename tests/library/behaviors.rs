@@ -253,7 +253,7 @@ fn a_file_with_an_unknown_version_asks_for_an_upgrade() {
     let error = Archive::parse(&file).unwrap_err();
 
     assert!(matches!(error, RecordingError::Newer(_)), "{error:?}");
-    expect![""].assert_eq(&error.to_string());
+    expect!["this run needs a newer version of Kvorum (it uses simulation version 900, but this release only supports up to 3), so reload the page or upgrade Kvorum"].assert_eq(&error.to_string());
 }
 
 #[test]
@@ -264,14 +264,14 @@ fn a_link_with_an_unknown_version_asks_for_an_upgrade() {
     let error = Bookmark::parse(&pack_link(&text)).unwrap_err();
 
     assert!(matches!(error, BadLink::Newer(_)), "{error:?}");
-    expect![""].assert_eq(&error.to_string());
+    expect!["this run needs a newer version of Kvorum (it uses simulation version 900, but this release only supports up to 3), so reload the page or upgrade Kvorum"].assert_eq(&error.to_string());
 }
 
 #[test]
 fn a_script_with_an_unknown_version_asks_for_an_upgrade() {
     let error = Runner::default().run_script("cluster 3 seed 7 behavior 900").unwrap_err();
 
-    expect![""].assert_eq(&error.to_string());
+    expect!["line 1, column 27: expected a simulation version that this release of Kvorum supports (you may need to upgrade), found `900`"].assert_eq(&error.to_string());
 }
 
 #[test]

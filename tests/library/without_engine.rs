@@ -37,12 +37,12 @@ fn a_program_is_rejected_without_an_engine_and_the_current_run_is_kept() {
     let text = format!("# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 {line}\n");
     let archive = Archive::parse(&text).unwrap();
     let error = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
-    expect![""].assert_eq(&error);
+    expect!["this run uses a custom program, but no program engine is installed; open it in the app, or run `kvorum replay LINK_OR_FILE` in a terminal"].assert_eq(&error);
     assert_eq!(playground.progress(), None);
 
     // Load the program from the console.
     let error = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
-    expect![""].assert_eq(&error);
+    expect!["custom programs can't run here yet, but you can run yours in a terminal with `kvorum run --program PROGRAM SCRIPT`"].assert_eq(&error);
 
     assert_eq!(state(&playground), before, "nothing else has changed");
 }

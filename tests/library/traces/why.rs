@@ -281,8 +281,8 @@ fn a_very_long_chain_of_causes_is_truncated() {
 
     let lines = ask(&mut open_at_end(&builder.text), Question::Role(1)).lines();
     assert!((100..120).contains(&lines.len()), "{}", lines.len());
-    expect![""].assert_eq(&lines[0]);
-    expect![""].assert_eq(lines.last().expect("a last step"));
+    expect!["1. 19.786s n1 becomes leader of term 1979 with 2 of 3 votes (§5.2). Earlier causes aren't shown."].assert_eq(&lines[0]);
+    expect!["101. 19.986s n1 becomes leader of term 1999 with 2 of 3 votes (§5.2). (from 98, 100)"].assert_eq(lines.last().expect("a last step"));
 }
 
 /// The trace begins without any vote, so the properties about votes can't be checked at first.
@@ -341,7 +341,14 @@ fn a_vote_is_traced_back_to_its_election_even_if_the_candidate_is_in_a_later_ter
     );
 
     let answer = why(&builder.text, Question::Broken("one-vote"));
-    expect![""].assert_eq(&answer);
+    expect![[r#"
+        1. 0.002s n1 starts an election for term 1.
+        2. 0.006s n2 votes for n1 in term 1 (§5.2). (from 1)
+        3. 0.008s n2 is killed and loses everything that wasn't saved to disk.
+        4. 0.009s n2 restarts with the data that its program saved. (from 3)
+        5. 0.010s n3 starts an election for term 1.
+        6. 0.012s n2 votes for n3 in term 1 (§5.2). (from 2, 4, 5)
+        7. 0.012s A property was violated. one-vote: n2 has voted for both n1 and n3 in term 1. (from 2, 6)"#]].assert_eq(&answer);
     assert!(!answer.contains("that n1 asked"), "{answer}");
 }
 
@@ -363,5 +370,13 @@ fn a_violation_that_the_trace_itself_reports_is_listed_without_causes() {
         explanations.push(why(&builder.text, Question::Broken(listed)));
     }
 
-    expect![""].assert_eq(&explanations.join("\n\n"));
+    expect![[r#"
+        1. 0.002s A property was violated. liveness: nobody answers.
+        The trace doesn't show the causes of this violation, which the tool that wrote the trace reported.
+
+        1. 0.002s A property was violated. echo: nobody answers.
+        The trace doesn't show the causes of this violation, which the tool that wrote the trace reported.
+
+        1. 0.002s A property was violated. new: nobody answers.
+        The trace doesn't show the causes of this violation, which the tool that wrote the trace reported."#]].assert_eq(&explanations.join("\n\n"));
 }

@@ -106,7 +106,13 @@ fn an_impossible_board_reports_the_broken_rule_and_the_squares_involved() {
         reasons.push(format!("{text}: {}", explain(text).reason()));
     }
 
-    expect![""].assert_eq(&reasons.join("\n"));
+    expect![[r#"
+        1 1 3 2 2 / 1 1 / 1 1: Terms never decrease within a log, but n1 has an entry from term 2 after one from term 3 (§5.3).
+        1 1 3 3 3 5 / 1 1 2 2 3 / 1 1: n1 and n2 both have entry 5 from term 3, so Log Matching requires all their earlier entries to be identical. However, they differ at entry 3 (§5.3).
+        1 2 / 2 / 1: Each term has at most one leader, so its entries must start at the same index in every log. However, term 2 starts at entry 2 on n1 and at entry 1 on n2 (§5.2).
+        1 1 / 1 2 2 / 1 3: The leader of term 3 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 and `1 2 2` on n2 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 3 of 5 nodes, add `-` for each missing log.
+        1 / 2: The leader of term 2 couldn't have been elected. It had an empty log, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1` on n1 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 2 of 3 nodes, add `-` for each missing log.
+        1 / 1 / 2 / 3 4 / 3 5: The leader of term 3 couldn't have been elected. It had an empty log, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1` on n1, `1` on n2 and `2` on n3 must already have been there, because later leaders couldn't have delivered them all. That leaves only 2 votes, and a majority requires 3 (§5.4.1). This could happen in a larger cluster. If these are only 5 of 7 nodes, add `-` for each missing log."#]].assert_eq(&reasons.join("\n"));
 }
 
 #[test]
@@ -218,20 +224,20 @@ fn an_explanation_uses_the_boards_own_node_names_and_indexes() {
 fn a_contradiction_uses_the_boards_own_node_names_and_indexes() {
     let reason = explain("index 7 8\nS1: 1 3\nS2: 2 3").reason();
 
-    expect![""].assert_eq(&reason);
+    expect!["S1 and S2 both have entry 8 from term 3, so Log Matching requires all their earlier entries to be identical. However, they differ at entry 7 (§5.3)."].assert_eq(&reason);
 }
 
 #[test]
 fn a_parse_error_uses_the_boards_own_node_names_and_indexes() {
     let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
 
-    expect![""].assert_eq(&mistake.sentence);
+    expect!["S1, entry 8: `x` is not a term. Enter a number from 1 to 20."].assert_eq(&mistake.sentence);
 }
 
 #[test]
 fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
-    expect![""].assert_eq(&explain("1 1 / 1 2").reason());
-    expect![""].assert_eq(&explain("1 1 / 1 2 2 / 1 3").reason());
+    expect!["The leader of term 2 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 2 of 3 nodes, add `-` for each missing log."].assert_eq(&explain("1 1 / 1 2").reason());
+    expect!["The leader of term 3 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 and `1 2 2` on n2 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 3 of 5 nodes, add `-` for each missing log."].assert_eq(&explain("1 1 / 1 2 2 / 1 3").reason());
 
     // These logs violate Log Matching, which more nodes can't fix.
     assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
@@ -241,7 +247,7 @@ fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
 fn an_impossible_board_suggests_that_its_first_row_may_be_indexes() {
     let reason = explain("1 2 3\n1 1 2\n1 1\n1").reason();
 
-    expect![""].assert_eq(&reason);
+    expect!["Each term has at most one leader, so its entries must start at the same index in every log. However, term 2 starts at entry 2 on n1 and at entry 3 on n2 (§5.2). If the first row lists the indexes, start it with `index:`."].assert_eq(&reason);
 }
 
 /// The fate of an unsafe entry. Both `node` and `index` count from 0.

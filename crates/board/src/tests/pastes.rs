@@ -190,7 +190,19 @@ fn an_ambiguous_layout_of_rows_or_columns_is_rejected() {
         "S1: 1\nS2: 1\n\nS1: 1 2\nS2: 1",
     ]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        This table has a column for each node. Use one row per node instead, such as `S1: 1 1 2`.
+        This table has a column for each node. Use one row per node instead, such as `S1: 1 1 2`.
+        This table has extra columns. Keep only the node names and each entry's term.
+        This table has extra columns. Keep only the node names and each entry's term.
+        Row 2 has no name, but other rows do. Give it a name, merge it with the line above, or remove it.
+        Row 3 has no name, but other rows do. Give it a name, merge it with the line above, or remove it.
+        Row 1 lists several nodes. Give each node its own row.
+        Row 2 lists several nodes. Give each node its own row.
+        One row contains several lists, so it's unclear which numbers are the terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.
+        One row contains several lists, so it's unclear which numbers are the terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.
+        One row contains several lists, so it's unclear which numbers are the terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.
+        S1 has two rows. The blackboard shows a single moment, so list each node only once."#]].assert_eq(&errors);
 }
 
 #[test]
@@ -206,7 +218,15 @@ fn a_cell_that_is_not_clearly_a_term_is_rejected() {
         "S1: 1 ... 2\nS2: 1",
     ]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        S1, entry 4: `commit=2` is not a term. Enter a number from 1 to 20.
+        S1, entry 1: `1.1` is not a term. Enter a number from 1 to 20.
+        It's unclear which number is the term in entries such as `2.1`. Enter only the terms, such as `1 1 2 / 1 1`.
+        It's unclear which number is the term in entries such as `2.1`. Enter only the terms, such as `1 1 2 / 1 1`.
+        S1, entry 2: `\dots` is not a term. Enter a number from 1 to 20.
+        n2, entry 1: `\mine` is not a term. Enter a number from 1 to 20.
+        S1, entry 1: `\multicolumn` is not a term. Enter a number from 1 to 20.
+        S1, entry 2: `...` is not a term. Enter a number from 1 to 20."#]].assert_eq(&errors);
 }
 
 #[test]
@@ -218,7 +238,11 @@ fn a_gap_or_an_ambiguous_term_0_is_rejected() {
         "S1: [0 0 1]\nS2: [0 0]",
     ]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        S2, entry 1: logs can't have gaps, so this square needs a term.
+        A, entry 2: logs can't have gaps, so this square needs a term.
+        S1, entry 1: terms start at 1, so leave out the term 0 placeholder. Use `-` for an empty log.
+        S1, entry 1: terms start at 1, so leave out the term 0 placeholder. Use `-` for an empty log."#]].assert_eq(&errors);
 }
 
 #[test]
@@ -232,7 +256,13 @@ fn a_slash_that_could_be_part_of_an_entry_is_rejected() {
         "S1: 1 1/2\nS2: 1",
     ]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        `1/1` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`.
+        `1/1` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`.
+        `1/1` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`.
+        `1/T1` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`.
+        `1/x` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`.
+        `1/2` looks like one entry with two values, but `/` separates nodes. Enter only each entry's term, such as `S1: 1 1 2`."#]].assert_eq(&errors);
 }
 
 #[test]

@@ -66,21 +66,31 @@ fn a_parse_error_reports_its_square_and_cause() {
         sentences.push(mistake.sentence);
     }
 
-    expect![""].assert_eq(&sentences.join("\n"));
+    expect![[r#"
+        n2, entry 2: `x` is not a term. Enter a number from 1 to 20.
+        n1, entry 1: `abc` is not a term. Enter a number from 1 to 20.
+        n1, entry 2: `-2` is not a term. Enter a number from 1 to 20.
+        n1, entry 1: terms start at 1, so leave out the term 0 placeholder. Use `-` for an empty log.
+        n1, entry 2: logs can't have gaps, so this square needs a term.
+        n2, entry 2: logs can't have gaps, so this square needs a term.
+        S1, entry 2: logs can't have gaps, so this square needs a term.
+        n1, entry 1: the blackboard supports terms up to 20. If you meant `5 6 7`, put spaces between the terms.
+        You entered 10 nodes, but the blackboard supports at most 9.
+        n1, entry 21: the blackboard supports at most 20 entries per log."#]].assert_eq(&sentences.join("\n"));
 }
 
 #[test]
 fn blank_input_is_rejected_with_an_example() {
     let mistake = Board::parse(" \n").unwrap_err();
 
-    expect![""].assert_eq(&mistake.sentence);
+    expect!["Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`."].assert_eq(&mistake.sentence);
 }
 
 #[test]
 fn oversized_input_is_rejected() {
     let mistake = Board::parse(&"1 ".repeat(100_000)).unwrap_err();
 
-    expect![""].assert_eq(&mistake.sentence);
+    expect!["This text is too long. The blackboard supports up to 9 logs with 20 entries each."].assert_eq(&mistake.sentence);
 }
 
 #[test]

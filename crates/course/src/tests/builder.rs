@@ -149,7 +149,7 @@ fn a_goal_that_the_solution_does_not_meet_is_rejected() {
 fn the_error_for_a_misspelled_goal_quotes_its_line() {
     let error = error_with_goal("n2 leeds").to_string();
 
-    expect![""].assert_eq(&error);
+    expect!["`#goal It :: now n2 leeds` can't be read: expected `leads`, `follows` or `is`, found `leeds`; did you mean `n2 leads`?"].assert_eq(&error);
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn a_solution_that_uses_a_forbidden_command_is_rejected() {
     // The solution uses `transfer`.
     let error = error_after(|draft| draft.commands = Commands::Only("kill".to_string()));
 
-    expect![""].assert_eq(&error.to_string());
+    expect!["its solution can't be run: line 22: only these actions are allowed here: kill"].assert_eq(&error.to_string());
 }
 
 /// A start in which n1 has just been killed and all other nodes are running.

@@ -61,10 +61,10 @@ fn a_lesson_needs_a_cluster_and_a_step() {
 #[test]
 fn a_misspelled_command_or_directive_is_reported_with_its_position() {
     let command_error = parse_error("cluster 3\n#: a\n\nkil n1\n");
-    expect![""].assert_eq(&command_error);
+    expect!["line 8, column 1: expected a command (see `help` for a list), found `kil`; did you mean `kill n1`?"].assert_eq(&command_error);
 
     let directive_error = parse_error("cluster 3\n#: a\n#sugest b\n");
-    expect![""].assert_eq(&directive_error);
+    expect!["line 7, column 1: expected a lesson directive: #:, #id, #chapter, #seeds, #note, #predict, #choice, #feedback, #because, #show, #challenge, #goal, #allow, #forbid, #limit, #within, #hint, #solution, #after (a comment needs a space after `#`), found `#sugest`"].assert_eq(&directive_error);
 }
 
 #[test]

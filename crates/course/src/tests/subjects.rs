@@ -122,7 +122,18 @@ fn a_malformed_show_directive_is_reported_with_its_column() {
 
     let errors = arguments.map(|argument| error(format!("#: A\n#show {argument}").trim_end()));
 
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        line 7, column 6: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `lease`, `members`, `progress`, or `history`, but reached the end of the line
+        line 7, column 10: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `lease`, `members`, `progress`, or `history`, but reached the end of the line
+        line 7, column 11: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `lease`, `members`, `progress`, or `history`, found `leese`; did you mean `lease`?
+        line 7, column 7: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `lease`, `members`, `progress`, or `history`, found `AppendEntry`; did you mean `AppendEntries`?
+        line 7, column 10: expected a comma or the end of the line, found `client`
+        line 7, column 13: expected a log index such as 2, or a range such as 2-4, found `0`
+        line 7, column 15: expected a log index such as 2, or a range such as 2-4, found `3-2`
+        line 7, column 18: expected `term`, found `3`
+        line 7, column 18: expected a node such as n1, found `é`
+        line 7, column 19: expected a node such as n1, but reached the end of the line
+        line 7, column 16: expected at most one kind of message in a step, found `PreVote`"#]].assert_eq(&errors.join("\n"));
 }
 
 #[test]

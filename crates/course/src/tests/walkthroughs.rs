@@ -49,7 +49,13 @@ fn each_action_becomes_a_step_that_ends_with_its_last_effect() {
 
     let captions: Vec<&str> = walkthrough.steps.iter().map(|step| step.caption.as_str()).collect();
     assert_eq!(captions.len(), 6, "the first election and five actions: {walkthrough}");
-    expect![""].assert_eq(&captions.join("\n"));
+    expect![[r#"
+        n3 hasn't heard from a leader for a while, so it checks whether it could win an election. n3 wins a majority of the votes and becomes leader of term 1.
+        You sent `set city Oslo` to n1. Saved: `city = Oslo`.
+        n3 is killed and loses everything that wasn't saved to disk. n2 wins a majority of the votes and becomes leader of term 2.
+        The network is split: n2 is cut off from n1, n3, n4 and n5. n4 wins a majority of the votes and becomes leader of term 3. n2 steps down after losing contact with a majority.
+        The network heals, and all links work again. n2 catches up with the leader, n4.
+        n6 starts with an empty disk and joins the cluster. A majority is now 4 of 6 nodes."#]].assert_eq(&captions.join("\n"));
 
     // The steps leave out the three idle seconds, but the write still reaches every node.
     let steps = LessonTranscript::run(&walkthrough.to_lesson().unwrap()).into_all_steps().unwrap();
@@ -122,11 +128,11 @@ fn recording_from_a_step_keeps_the_earlier_steps() {
 
     let rerecorded = recorder.finish(&playground).unwrap();
     assert_eq!((&rerecorded.steps[..2], rerecorded.steps.len()), (&walkthrough.steps[..2], 3));
-    expect![""].assert_eq(&rerecorded.steps[2].caption);
+    expect!["You sent `get city` to n3. Read: `city = Oslo`."].assert_eq(&rerecorded.steps[2].caption);
 
     // The recording can't be finished after seeking to before its start.
     playground.apply(Input::Seek(Time::ZERO)).unwrap();
-    expect![""].assert_eq(&recorder.finish(&playground).unwrap_err());
+    expect!["You've gone back to a point before the recording started. Move forward on the timeline, or cancel the recording."].assert_eq(&recorder.finish(&playground).unwrap_err());
 }
 
 #[test]
@@ -172,7 +178,7 @@ fn a_recording_can_be_resumed_only_in_its_own_run() {
 
     // A run with another seed is rejected.
     let (_, other_run) = record_lecture(3);
-    expect![""].assert_eq(&WalkthroughRecorder::resume(walkthrough, 2, &other_run).unwrap_err());
+    expect!["Recording stopped because the run you were recording is gone."].assert_eq(&WalkthroughRecorder::resume(walkthrough, 2, &other_run).unwrap_err());
 }
 
 #[test]
@@ -272,7 +278,9 @@ fn a_walkthrough_is_limited_to_200_steps_and_10_minutes() {
 
     let errors = [source(201, "100ms"), source(11, "1m")]
         .map(|text| Lesson::parse(&text).unwrap_err().to_string());
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total
+        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total"#]].assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -280,14 +288,14 @@ fn a_script_with_captions_but_no_title_is_reported_as_an_incomplete_lesson() {
     let text = "cluster 3\n#: Three nodes.\nwait leader\n";
 
     assert!(CourseFile::is_meant(text));
-    expect![""].assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
+    expect!["it has no title: a first line such as `# Stale read`"].assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
 }
 
 #[test]
 fn the_error_for_an_unknown_directive_lists_the_valid_ones() {
     let error = Lesson::parse(&format!("{HEAD}#caption a\n")).unwrap_err();
 
-    expect![""].assert_eq(&error.to_string());
+    expect!["line 5, column 1: expected a lesson directive: #:, #id, #chapter, #seeds, #note, #predict, #choice, #feedback, #because, #show, #challenge, #goal, #allow, #forbid, #limit, #within, #hint, #solution, #after (a comment needs a space after `#`), found `#caption`"].assert_eq(&error.to_string());
 }
 
 #[test]
@@ -306,7 +314,7 @@ fn version_1_storage_can_be_read_and_updated() {
 fn a_link_yields_its_walkthrough_unless_it_is_truncated_or_of_another_kind() {
     let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
     assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
-    expect![""].assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
+    expect!["This walkthrough link is damaged. Check that you copied all of it."].assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
     assert_eq!(walkthrough_from_link("#run=1.AAAA"), None);
 }
 

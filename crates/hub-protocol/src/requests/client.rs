@@ -200,7 +200,7 @@ mod tests {
     fn a_syntax_error_is_reported_with_its_position() {
         let error = ClientRequest::parse("set city").unwrap_err();
 
-        expect![""].assert_eq(&error.to_string());
+        expect!["line 1, column 9: expected a value of at most 65536 bytes, but reached the end of the line"].assert_eq(&error.to_string());
     }
 
     #[test]

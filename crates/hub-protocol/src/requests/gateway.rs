@@ -251,6 +251,11 @@ mod tests {
             send(&mut playground, "set city Lima").body
         });
 
-        expect![""].assert_debug_eq(&responses);
+        expect![[r#"
+            [
+                "the session has expired: the write may or may not have happened",
+                "the session has expired: the write may or may not have happened",
+            ]
+        "#]].assert_debug_eq(&responses);
     }
 }

@@ -197,7 +197,7 @@ mod tests {
         let (status, body) = send(&mut playground, "set", &[("key", "k"), ("value", "v")]);
 
         assert_eq!(status, 503);
-        expect![""].assert_eq(&body);
+        expect!["no response within 3s of simulated time, so the write may or may not have happened; check /cluster to see if there is a leader"].assert_eq(&body);
     }
 
     #[test]

@@ -127,6 +127,11 @@ mod tests {
 
         let plain = playground.sentences(0).map(|sentence| sentence.plain);
         let commits: Vec<_> = plain.filter(|sentence| sentence.starts_with("Entry")).collect();
-        expect![""].assert_debug_eq(&commits);
+        expect![[r#"
+            [
+                "Entry 1, the leader's no-op, is on 3 of 5 disks, so it's committed. It doesn't change any keys.",
+                "Entry 2 is committed now that 3 of 5 nodes have it on disk, so it can no longer be lost.",
+            ]
+        "#]].assert_debug_eq(&commits);
     }
 }

@@ -369,7 +369,7 @@ mod tests {
         apply_and_wait(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
         assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(last_chance));
-        expect![""].assert_eq(&found.text);
+        expect!["This was the last chance to avoid the violation. If you restore all of Raft's rules here and repeat the later actions, leader-completeness still holds a second after it originally failed. One event later, it's too late."].assert_eq(&found.text);
         assert_eq!(playground.instant().events, last_chance);
         assert!(playground.run().violation().is_none() && !playground.is_playing());
 
@@ -385,7 +385,7 @@ mod tests {
         // ...and so is the turning point.
         apply_and_wait(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
-        expect![""].assert_eq(&found.text);
+        expect!["This was the last chance to avoid the violation. If you restore all of Raft's rules here and repeat the later actions, leader-completeness still holds a second after it originally failed. One event later, it's too late."].assert_eq(&found.text);
     }
 
     /// Bisects `property`, asserts that the playground stays where it was, and returns the message.
@@ -412,6 +412,6 @@ mod tests {
         let mut playground = playground_after_script(script);
 
         let message = bisect_without_seeking(&mut playground, "lease-safety");
-        expect![""].assert_eq(&message);
+        expect!["No rule was changed in this run, so restoring the rules couldn't have prevented the violation."].assert_eq(&message);
     }
 }

@@ -259,7 +259,7 @@ fn the_summary_names_both_leaders_of_the_same_term() {
     play_for_millis(&mut playground, 2_000);
 
     let summary = playground.view().summary;
-    expect![""].assert_eq(&summary.violation.unwrap().sentence);
+    expect!["A property was violated. election-safety: n3 and n2 both became leader in term 1."].assert_eq(&summary.violation.unwrap().sentence);
     assert!(summary.leader.is_some() && summary.rivals.len() == 1, "{:?}", summary.rivals);
     assert!(!summary.rivals.contains(&summary.leader.unwrap()));
 }
@@ -273,7 +273,7 @@ fn a_violation_pauses_playback_and_is_named_in_the_summary() {
     play_for_millis(&mut playground, 3_000);
     assert!(!playground.is_playing());
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
-    expect![""].assert_eq(&sentence);
+    expect!["A property was violated. log-matching: n2 and another node both have entry 6 from term 1, but their logs differ at or before that entry."].assert_eq(&sentence);
     assert!(!sentence.contains("In total"), "{sentence}");
     assert_eq!(what, "log-matching");
 
@@ -284,6 +284,6 @@ fn a_violation_pauses_playback_and_is_named_in_the_summary() {
     }
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(!sentence.contains("log-matching"), "{sentence}");
-    expect![""].assert_eq(&sentence);
+    expect!["A property was violated. acknowledged-writes: request 1 from w2 was acknowledged as entry 6, but n2 has a different entry at that index. In total, 2 properties have been violated."].assert_eq(&sentence);
     assert_eq!(what, "2 properties");
 }

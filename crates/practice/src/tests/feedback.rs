@@ -298,9 +298,9 @@ fn the_headline_does_not_present_one_safe_entry_as_the_whole_answer() {
         feedback(&problem, &response).headline
     };
 
-    expect![""].assert_eq(&headline(&[]));
-    expect![""].assert_eq(&headline(&safe[..1]));
-    expect![""].assert_eq(&headline(&safe[..2]));
+    expect!["Not quite: entries 1 to 3 are safe."].assert_eq(&headline(&[]));
+    expect!["Not quite: entries 1 to 3 are safe."].assert_eq(&headline(&safe[..1]));
+    expect!["Not quite: entry 3 from term 2 is safe too."].assert_eq(&headline(&safe[..2]));
 }
 
 #[test]
@@ -315,9 +315,9 @@ fn the_headline_does_not_present_one_winner_as_the_whole_answer() {
         feedback(&problem, &response).headline
     };
 
-    expect![""].assert_eq(&headline(&[]));
-    expect![""].assert_eq(&headline(&[second]));
-    expect![""].assert_eq(&headline(&[first, second]));
+    expect!["Not quite: n2, n3, and n5 can win."].assert_eq(&headline(&[]));
+    expect!["Not quite: n2 and n5 can win too."].assert_eq(&headline(&[second]));
+    expect!["Not quite: n5 can win too."].assert_eq(&headline(&[first, second]));
 }
 
 #[test]
@@ -333,7 +333,7 @@ fn deleting_the_entries_after_a_delayed_request_is_diagnosed() {
     let deleted = (first..=question.node.last_index()).collect();
     let feedback = feedback(&problem, &Response::Append(AppendResponse { deleted, ..key.clone() }));
 
-    expect![""].assert_eq(&feedback.headline);
+    expect!["Not quite: entry 4 must stay."].assert_eq(&feedback.headline);
     assert_eq!(feedback.misconception, Some(Misconception::DeleteAfterPrevLogIndex));
     let marks: Vec<Mark> = feedback.steps.iter().map(|step| step.mark).collect();
     let followed = Mark::Followed;

@@ -133,8 +133,8 @@ fn the_progress_summary_counts_the_solved_problems_of_one_kind() {
     progress.record(problem_id(Kind::Vote, 5), false);
     progress.record(problem_id(Kind::Vote, 6), true);
 
-    expect![""].assert_eq(&progress.summary(Kind::Vote));
-    expect![""].assert_eq(&progress.summary(Kind::Safe));
+    expect!["1 of 2 problems solved"].assert_eq(&progress.summary(Kind::Vote));
+    expect!["Not started"].assert_eq(&progress.summary(Kind::Safe));
 }
 
 #[test]

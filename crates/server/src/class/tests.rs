@@ -121,7 +121,7 @@ fn the_host_can_slow_requests_down_or_switch_them_off() {
     assert!(reason.starts_with("you can send one request every 10 seconds"), "{reason}");
 
     class.apply_command(Command::MayAsk(RequestPolicy::Never));
-    expect![""].assert_eq(&rejection(&mut class).unwrap());
+    expect!["the host has switched requests off"].assert_eq(&rejection(&mut class).unwrap());
     assert!(class.authorize("a", version_2_request("keys")).is_err());
 }
 
@@ -129,7 +129,7 @@ fn the_host_can_slow_requests_down_or_switch_them_off() {
 fn a_full_class_admits_a_newcomer_once_someone_leaves() {
     let ids: Vec<String> = (0..LIMITS.participants).map(|number| number.to_string()).collect();
     let mut class = class_of(&ids.iter().map(String::as_str).collect::<Vec<_>>());
-    expect![""].assert_eq(class.join("late", None).unwrap_err());
+    expect!["this class is full"].assert_eq(class.join("late", None).unwrap_err());
 
     // IDs count from 0 and clients from 1, so this frees client 4.
     class.leave("3");

@@ -124,8 +124,12 @@ mod tests {
     async fn an_unparsable_request_gets_a_response_that_explains_why() {
         let long =
             format!("GET /set?key=k&value={} HTTP/1.1\r\nhost: a\r\n\r\n", "v".repeat(70_000));
-        let too_long = expect![""];
-        let malformed = expect![""];
+        let too_long = expect![[r#"
+            the URL is too long; send long values in the body, for example with curl --data
+        "#]];
+        let malformed = expect![[r#"
+            this request is malformed
+        "#]];
 
         for (request, status, explanation) in
             [(&*long, "414", too_long), ("what is this?\r\n\r\n", "400", malformed)]

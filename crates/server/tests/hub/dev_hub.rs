@@ -48,7 +48,9 @@ async fn the_dev_server_serves_requests_and_keeps_a_program_that_it_cannot_run()
         }
     };
     assert_eq!(status, 503, "{body}");
-    expect![""].assert_eq(&body);
+    expect![[r#"
+        the server can't run the cluster's program because its JavaScript engine is still being built; switch to the app's tab, or try again later
+    "#]].assert_eq(&body);
 
     // `wait` closes the server's standard input, which makes it exit.
     assert!(server.child.wait().unwrap().success());

@@ -81,7 +81,7 @@ async fn a_store_rejects_a_whole_batch_that_contains_an_experiment() {
     }
 
     reasons.dedup();
-    expect![""].assert_eq(&reasons.join("\n"));
+    expect!["experiments can only run on a copy of the store"].assert_eq(&reasons.join("\n"));
 
     // Not even the permitted `kill n2` was applied.
     tab.send_and_load_run(FromFollower::Begin).await;

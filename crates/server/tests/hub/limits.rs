@@ -68,7 +68,9 @@ async fn a_request_with_too_many_parameters_is_rejected() {
         http_request(start_server().await, "POST /keys", &"a=&".repeat(100_000)).await;
 
     assert_eq!(status, 400, "{body}");
-    expect![""].assert_eq(&body);
+    expect![[r#"
+        the request has more than 1000 parameters
+    "#]].assert_eq(&body);
 }
 
 fn offer(token: &str) -> Vec<u8> {
@@ -129,7 +131,12 @@ async fn a_repeated_parameter_of_a_listing_is_rejected() {
         "GET /keys?prefix=1&prefix=2",
         "GET /keys?after=1&after=2",
     ];
-    expect![""].assert_eq(&transcript(hub, &requests).await);
+    expect![[r#"
+        GET /keys?limit=1&limit=2 -> 400 the parameter `limit` was given more than once
+        GET /keys?offset=1&offset=2 -> 400 the parameter `offset` was given more than once
+        GET /keys?prefix=1&prefix=2 -> 400 the parameter `prefix` was given more than once
+        GET /keys?after=1&after=2 -> 400 the parameter `after` was given more than once
+    "#]].assert_eq(&transcript(hub, &requests).await);
 
     // An unknown parameter is ignored, even if it's repeated.
     assert_eq!(http_get(hub, "/keys?other=1&other=2").await.0, 200);

@@ -77,7 +77,9 @@ async fn reads_wait_for_a_write_that_a_paused_page_has_not_applied() {
     page.offer_to_host(OfferedRun::Run).await;
     let (status, why) = page.get_while_hosting(restarted, "/get?key=city").await;
     assert_eq!(status, 503, "{why}");
-    expect![""].assert_eq(&why);
+    expect![[r#"
+        the cluster is paused; click Play in the app and try again
+    "#]].assert_eq(&why);
 
     // The write is still applied once the run resumes.
     page.send(FromPage::Leave).await;

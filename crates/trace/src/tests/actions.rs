@@ -20,7 +20,7 @@ fn a_recording_disables_the_actions_that_a_live_cluster_allows() {
         assert!(!permission.allows_line(line), "{line}");
         assert!(live.permission().unwrap().allows_line(line), "{line}");
     }
-    expect![""].assert_eq(&permission.to_string());
+    expect!["this is a recording, so you can't change it"].assert_eq(&permission.to_string());
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn a_recording_rejects_an_action() {
 
     let error = recording.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap_err();
 
-    expect![""].assert_eq(&error);
+    expect!["this is a recording, so you can't change it"].assert_eq(&error);
 }
 
 #[test]
@@ -71,11 +71,11 @@ fn an_action_is_rejected_in_the_past_or_while_disconnected() {
     let kill_n1 = || Input::Act(Action::Kill(NodeId(1)));
 
     observation.apply(Input::Seek(Time::ZERO)).unwrap();
-    expect![""].assert_eq(&observation.apply(kill_n1()).unwrap_err());
+    expect!["you're viewing the past; press n to return to the present, and then try again"].assert_eq(&observation.apply(kill_n1()).unwrap_err());
 
     // Return to the present, and lose the connection to the server.
     observation.apply(Input::SeekEnd).unwrap();
     observation.set_lost(true);
-    expect![""].assert_eq(&observation.apply(kill_n1()).unwrap_err());
+    expect!["the `kvorum` command that was running the real cluster has exited"].assert_eq(&observation.apply(kill_n1()).unwrap_err());
     assert!(!observation.is_playing());
 }

@@ -23,7 +23,36 @@ fn the_event_log_describes_a_real_failover() {
     let milestones: Vec<_> =
         log.lines().filter(|line| keywords.iter().any(|word| line.contains(*word))).collect();
 
-    expect![""].assert_eq(&milestones.join("\n"));
+    expect![[r#"
+        n2 becomes leader of term 2 with 3 of 3 votes (§5.2).
+        n2 starts term 2 by appending a no-op entry at index 4 (§8).
+        n1 learns that entry 3 is committed (§5.3).
+        n3 learns that entry 3 is committed (§5.3).
+        Entry 4 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
+        n3 learns that entry 4 is committed (§5.3).
+        n1 learns that entry 4 is committed (§5.3).
+        Entry 7 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
+        n3 learns that entry 7 is committed (§5.3).
+        n1 learns that entry 7 is committed (§5.3).
+        Entry 8 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
+        Entry 9 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
+        n1 learns that entry 8 is committed (§5.3).
+        n1 learns that entry 9 is committed (§5.3).
+        n3 learns that entry 8 is committed (§5.3).
+        n3 learns that entry 9 is committed (§5.3).
+        Saved: `color = blue`.
+        n2 is killed and loses everything that wasn't saved to disk.
+        n1 becomes leader of term 3 with 2 of 3 votes (§5.2).
+        n1 starts term 3 by appending a no-op entry at index 10 (§8).
+        Entry 10 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
+        n3 learns that entry 10 is committed (§5.3).
+        Entry 11 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
+        n3 learns that entry 11 is committed (§5.3).
+        Saved: `color = green`.
+        n2 learns that entry 11 is committed (§5.3).
+        Entry 12 is committed because it's on 3 of 3 disks and is from n1's own term (§5.4.2).
+        n2 learns that entry 12 is committed (§5.3).
+        n3 learns that entry 12 is committed (§5.3)."#]].assert_eq(&milestones.join("\n"));
 }
 
 #[test]
@@ -117,7 +146,7 @@ fn a_leader_that_reports_no_leader_is_shown_as_having_stepped_down() {
 
     assert_eq!(observation.view().summary.leader, None);
     let log = event_log(&observation);
-    expect![""].assert_eq(log.lines().last().unwrap());
+    expect!["n1 steps down as leader because it hasn't heard from a majority (thesis §6.2)."].assert_eq(log.lines().last().unwrap());
 }
 
 /// etcd 3.4 doesn't use pre-votes. The logs are unknown here, so the vote can't cite them.
@@ -125,21 +154,29 @@ fn a_leader_that_reports_no_leader_is_shown_as_having_stepped_down() {
 fn an_election_without_a_pre_vote_is_attributed_to_the_election_timer() {
     let observation = observe_three_nodes(sent_messages("1 2 Vote 2; 2 1 VoteResp 2"));
 
-    expect![""].assert_eq(&event_log(&observation));
+    expect![[r#"
+        n1's election timer expires after 1 ms, so it starts an election for term 2 (§5.2).
+        n2 votes for n1 in term 2 (§5.2).
+    "#]].assert_eq(&event_log(&observation));
 }
 
 #[test]
 fn an_election_after_a_pre_vote_is_attributed_to_winning_it() {
     let observation = observe_three_nodes(sent_messages("1 2 PreVote 2; 1 2 Vote 2"));
 
-    expect![""].assert_eq(&event_log(&observation));
+    expect![[r#"
+        n1's election timer expires after 1 ms, so it starts a pre-vote for term 2 (thesis §9.6).
+        n1 wins the pre-vote and starts an election for term 2 (§5.2).
+    "#]].assert_eq(&event_log(&observation));
 }
 
 #[test]
 fn a_leader_that_responds_in_a_later_term_is_described_as_stepping_down() {
     let observation = observe_three_nodes(sent_messages("1 2 Heartbeat 2; 1 2 AppResp 3"));
 
-    expect![""].assert_eq(&event_log(&observation));
+    expect![[r#"
+        n1 steps down as leader because it has moved to term 3 (§5.1).
+    "#]].assert_eq(&event_log(&observation));
 }
 
 /// A twin is a simulated cluster that runs beside a real one.

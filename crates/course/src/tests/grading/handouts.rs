@@ -53,5 +53,7 @@ fn no_assignment_is_chosen_if_the_files_differ_or_run_a_program() {
         reasons.push(class.skipped[0].1.clone());
     }
 
-    expect![""].assert_eq(&reasons.join("\n"));
+    expect![[r#"
+        these files contain different assignments, so select yours separately
+        its assignment runs a program, so select it separately if it's yours"#]].assert_eq(&reasons.join("\n"));
 }

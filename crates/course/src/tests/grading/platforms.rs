@@ -213,7 +213,7 @@ fn a_forms_uploads_are_requested_and_then_matched_to_their_rows() {
     let alone = class_with_links(&[("t.csv", table)]);
     let rows = grade(&alone, &mut SubmissionGrader::default());
     assert!(alone.has_uploads());
-    expect![""].assert_eq(&rows[0].reason());
+    expect!["this is a link to an uploaded file; download the file and grade that instead"].assert_eq(&rows[0].reason());
     assert_eq!(rows[1].reason(), "nothing was handed in");
 
     // Once the file is added, it counts for her row.
@@ -229,7 +229,7 @@ fn file_urls_cause_a_warning_only_in_the_link_column() {
         "Name,Link\nAda,LINK_1\nBo,https://drive.example.org/open?id=2\n",
     )]);
 
-    expect![""].assert_eq(&mixed.doubts[0].1);
+    expect!["the column “Link” contains file URLs, not submissions; download the files and grade them together with this table"].assert_eq(&mixed.doubts[0].1);
 
     assert_eq!(
         class_with_links(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts,
@@ -377,7 +377,13 @@ fn gradescope_output_explains_why_a_submission_is_unreadable() {
     let truncated_link = &expand_links("LINK_1")[..80];
     let files = [("a.txt", truncated_link), ("a.png", PICTURE), ("a.zip", "PK\u{3}\u{4}cut")];
     let outputs = files.map(output).join("\n");
-    expect![""].assert_eq(&outputs);
+    expect![[r#"
+        no submission for this task could be read
+        a.txt: this link is damaged: some of it is missing or was changed
+        no submission for this task could be read
+        a.png: this file isn't text, so ask for the link
+        no submission for this task could be read
+        a.zip: this archive is damaged"#]].assert_eq(&outputs);
     assert!(!outputs.contains("nothing"), "{outputs}");
 
     // An unassigned challenge or a system file counts as no submission.

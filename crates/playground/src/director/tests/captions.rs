@@ -138,7 +138,19 @@ fn an_http_write_waits_for_the_current_caption_and_names_its_client() {
     assert_eq!(viewer.last_beat.as_ref().unwrap().kind, BeatKind::Elected);
 
     viewer.watch_until(BeatKind::Saved);
-    expect![""].assert_eq(&viewer.transcript());
+    expect![[r#"
+        seed 1020
+          0.0 There's no leader yet, so each node waits for a random timeout.
+          2.5 n5 times out and checks whether it could win an election.
+          5.0 n5 starts term 1 as a candidate and asks the others for votes.
+          7.5 Votes for n5 are coming in. Each node gets one vote per term.
+         10.2 n5 wins a majority and becomes leader of term 1.
+         12.4 c1 sends `a = b` to n1, which isn't the leader.
+         13.6 c1 sends `a = b` to n1 and is redirected to the leader, n5.
+         14.0 n5 sends `a = b` from c1 to its followers and waits for a majority.
+         16.6 A majority has stored `a = b`, so it's committed.
+         19.0 c1 wrote `a = b`. It's committed, so it won't be lost.
+    "#]].assert_eq(&viewer.transcript());
 }
 
 #[test]
@@ -189,7 +201,7 @@ fn a_step_that_breaks_a_safety_rule_gets_a_caption_but_no_explanation() {
         assert!(viewer.clock < RealTime::from_secs(30), "{}", viewer.transcript());
     }
 
-    expect![""].assert_eq(&viewer.last_beat.as_ref().unwrap().text);
+    expect!["n5 becomes leader of term 1 with 2 of 5 votes."].assert_eq(&viewer.last_beat.as_ref().unwrap().text);
     // The answers to *Why?* rely on Raft's guarantees, which no longer hold.
     assert_eq!(viewer.playground.reason(), None);
 }
@@ -234,11 +246,11 @@ fn why_explains_the_previous_caption_until_the_user_has_had_time_to_react() {
 
     // The winner has only just been announced, so *Why?* is still about the voting.
     viewer.watch_until(BeatKind::Elected);
-    expect![""].assert_eq(&viewer.playground.reason().unwrap());
+    expect!["A node votes for the first candidate that asks, as long as that candidate's log is at least as up to date as its own. Winning takes votes from 3 of the 5 nodes. Because each node votes only once per term, two candidates can't both win."].assert_eq(&viewer.playground.reason().unwrap());
 
     // A second later, it's about the win.
     viewer.watch_for(RealTime::from_secs(1));
-    expect![""].assert_eq(&viewer.playground.reason().unwrap());
+    expect!["So far, n1, n2, n3, n4, and n5 voted for n5 in term 1. Each node votes only once per term, so no one else can win a majority. Nodes won't vote for a candidate whose log is behind their own, so n5 has every committed entry."].assert_eq(&viewer.playground.reason().unwrap());
 }
 
 /// A leader can't commit an entry from an earlier term by counting its copies.

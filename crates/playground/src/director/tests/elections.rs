@@ -54,7 +54,14 @@ fn basic_raft_has_no_captions_about_pre_votes_or_no_op_entries() {
     viewer.assert_seen_in_order(&[Campaign, Voting, Elected, Heartbeats]);
     let transcript = viewer.transcript();
     assert!(!viewer.beat_kinds().iter().any(|kind| [PreVote, NoOp].contains(kind)), "{transcript}");
-    expect![""].assert_eq(&transcript);
+    expect![[r#"
+        seed 1020
+          0.0 Basic Raft runs without pre-vote, check-quorum, leader stickiness, or no-op entries.
+          3.4 n5 times out, starts term 1 as a candidate, and asks for votes.
+          5.9 Votes for n5 are coming in. Each node gets one vote per term.
+          8.8 n5 wins a majority and becomes leader of term 1.
+         11.2 n5 sends regular heartbeats so that no one starts another election.
+    "#]].assert_eq(&transcript);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
 
 #[test]
 fn the_error_for_a_dropped_mark_explains_why_it_is_missing() {
-    expect![""].assert_eq(&Problem::NotKept(Landmark::Election).to_string());
+    expect!["no election was found because a long branch keeps only its most recent markers, but you can still jump to any earlier time"].assert_eq(&Problem::NotKept(Landmark::Election).to_string());
 }
 
 /// If every fork reserved as much as the longest branch, the app would run out of memory.

@@ -78,7 +78,7 @@ fn a_branch_lasts_at_most_a_day() {
 
 #[test]
 fn the_time_limit_is_reported_in_hours() {
-    expect![""].assert_eq(&Problem::Full(Limit::Time).to_string());
+    expect!["this branch has run for 24 hours of simulated time, which is the most that can be saved or shared; start a new cluster to continue"].assert_eq(&Problem::Full(Limit::Time).to_string());
 }
 
 /// Lowers a limit.

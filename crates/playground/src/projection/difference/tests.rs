@@ -162,8 +162,13 @@ fn diverged_logs_are_listed_from_the_first_difference_and_truncated() {
     // Both logs start with the same entry, so the lists begin at entry 2.
     let differences = playground.differences(Some(leader), DiffBase::Node(others[0]));
     let (theirs, own) = row(&differences, leader, "log").unwrap();
-    expect![""].assert_eq(theirs);
-    expect![""].assert_eq(own);
+    expect!["2 (term 2): no-op"].assert_eq(theirs);
+    expect![[r#"
+        2 (term 1): set key0 lost
+        3 (term 1): set key1 lost
+        4 (term 1): set key2 lost
+        5 (term 1): set key3 lost
+        and 23 more"#]].assert_eq(own);
 }
 
 #[test]

@@ -254,7 +254,11 @@ fn undo_and_explanations_stop_where_history_was_dropped() {
     // n1 was elected before the history that's left.
     playground.apply_and_finish(Input::Why(Question::Role(1))).unwrap();
     let lines = playground.explanation().unwrap().lines();
-    expect![""].assert_debug_eq(&lines);
+    expect![[r#"
+        [
+            "1. 0.000s This happened before the start of the saved history.",
+        ]
+    "#]].assert_debug_eq(&lines);
 
     playground.apply_and_finish(Input::Undo).unwrap();
     assert_eq!(value_on(&save_and_reopen(&playground), 1).unwrap(), "Oslo");

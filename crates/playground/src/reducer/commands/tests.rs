@@ -180,7 +180,7 @@ fn a_script_with_a_syntax_error_is_rejected_before_it_starts() {
     let before = visible_state(&playground);
 
     let mistake = try_command(&mut playground, "kill n1\nkil n2").unwrap_err();
-    expect![""].assert_eq(&mistake.to_string());
+    expect!["line 2, column 1: expected a command (see `help` for a list), found `kil`; did you mean `kill n2`?"].assert_eq(&mistake.to_string());
     assert_eq!(visible_state(&playground), before, "nothing is done");
 }
 
@@ -209,7 +209,7 @@ fn a_script_stops_at_the_first_failing_line_and_reports_its_number() {
     // n1 is down, so the expectation fails. The blank line counts toward the line number.
     run_command(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
     let unmet = finish_script(&mut playground).unwrap_err().to_string();
-    expect![""].assert_eq(&unmet);
+    expect!["line 3: not as expected: the leader is n3, not n1"].assert_eq(&unmet);
     assert_eq!(printed(&playground, ConsoleKind::Error).last(), Some(&unmet));
     assert_eq!(playground.recording().actions.len(), 1);
     assert!(!playground.is_playing(), "it's paused again");
@@ -223,7 +223,7 @@ fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
     run_command(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = finish_script(&mut playground).unwrap_err().to_string();
 
-    expect![""].assert_eq(&problem);
+    expect!["line 2: timed out after waiting 2s of cluster time for a leader: there is no leader"].assert_eq(&problem);
     assert_eq!(playground.now(), Time::from_micros(2_000_000));
     assert!(!playground.is_playing(), "it's paused again");
 }
@@ -302,5 +302,10 @@ fn a_heartbeat_slower_than_the_election_timeout_is_accepted_with_a_warning() {
     run_command(&mut playground, "timing election 30ms..40ms heartbeat 50ms");
 
     let output = printed(&playground, ConsoleKind::Output);
-    expect![""].assert_debug_eq(&output);
+    expect![[r#"
+        [
+            "done: timing election 30ms..40ms heartbeat 50ms",
+            "Followers will time out between heartbeats. Make the heartbeat interval shorter than the election timeout.",
+        ]
+    "#]].assert_debug_eq(&output);
 }

@@ -122,8 +122,8 @@ fn a_violation_mentions_a_wiped_disk_only_after_a_wipe() {
         watcher.observation().view().summary.violation.expect("two leaders").sentence
     };
 
-    expect![""].assert_eq(&violation_after("kill n2"));
-    expect![""].assert_eq(&violation_after("wipe n2"));
+    expect!["An observed property was violated. election-safety: n1 and n3 both became leader in term 1."].assert_eq(&violation_after("kill n2"));
+    expect!["An observed property was violated. election-safety: n1 and n3 both became leader in term 1. n2's disk was wiped earlier, which can break even a correct Raft implementation."].assert_eq(&violation_after("wipe n2"));
 }
 
 #[test]
@@ -193,7 +193,12 @@ fn a_cluster_observed_through_its_api_is_shown_but_not_checked() {
     let (silent, process) = (&view.nodes[0], view.nodes[0].process.clone().expect("it is real"));
     assert_eq!((silent.role, process.name.as_str()), (Some(RoleView::Unknown), "infra0"));
     assert!(!process.has_wire && view.committed.is_none());
-    expect![""].assert_eq(&event_log(&observation));
+    expect![[r#"
+        n1 becomes leader of term 2.
+        n1: it does not answer.
+        You sent `get old` to n2.
+        Read: `old = data`.
+    "#]].assert_eq(&event_log(&observation));
 }
 
 #[test]
@@ -220,7 +225,7 @@ fn a_new_leader_is_announced_only_once_it_reports_its_new_term() {
     let log = event_log(&watcher.observation());
     let about_n2: Vec<_> = log.lines().filter(|line| line.contains("n2")).collect();
     assert_eq!(about_n2.len(), 1, "{log}");
-    expect![""].assert_eq(about_n2[0]);
+    expect!["n2 becomes leader of term 4."].assert_eq(about_n2[0]);
 }
 
 #[test]

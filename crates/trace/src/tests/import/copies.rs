@@ -98,13 +98,15 @@ fn a_term_that_a_pager_has_cut_is_not_used() {
     let imported =
         import_logs(&[log + "2025-03-01 10:00:04.500000 I | raft: d4 became leader at term 123\n"]);
     assert_eq!(imported.states(), "n4 leader 123");
-    expect![""].assert_eq(&imported.notes());
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        In 1.log, a pager cut off the end of 3 lines. Export the log with `journalctl --no-pager`."#]].assert_eq(&imported.notes());
 }
 
 #[test]
 fn an_opened_log_has_import_notes_but_its_exported_trace_does_not() {
     let opened = Observation::of_file(&excerpt("consul-and-nomad.log")).expect("a log");
 
-    expect![""].assert_eq(&opened.notes()[0]);
+    expect!["There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad"].assert_eq(&opened.notes()[0]);
     assert!(Observation::of_file(&opened.text()).expect("a trace").notes().is_empty());
 }

@@ -80,7 +80,9 @@ fn pastes_in_the_wrong_order_are_sorted() {
         (imported.states().as_str(), imported.cluster.now().as_millis()),
         ("n1 follower 5", 540_000)
     );
-    expect![""].assert_eq(&imported.notes());
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Moved 3 lines because parts of the file are out of order, beginning with 1.log, line 2: {"level":"info","ts":"2025-03-01T10:00:00.000Z","logger":"raft","caller":"etcdserver/zap_raft.go:77","msg":"a1a1a1a1a1a1a1a1 became follower at term 3"}"#]].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -88,7 +90,9 @@ fn a_first_line_with_a_cut_date_is_noted_and_does_not_distort_the_duration() {
     let read_cut = import_logs(&[excerpt("cut-first-line.log")]);
 
     assert_eq!(read_cut.cluster.now().as_millis(), 9_000);
-    expect![""].assert_eq(&read_cut.notes());
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Used nearby lines to date 1 line with a missing or incomplete date, beginning with 1.log, line 1: 025/03/01 10:00:00 [WARN] raft: Failed to contact 192.0.2.2:8300 in 500.1ms"#]].assert_eq(&read_cut.notes());
 }
 
 #[test]
@@ -113,7 +117,9 @@ fn cutting_the_first_or_last_line_invents_no_node_violation_or_time() {
     }
 
     // Cutting "term 13" to "term 1" produces a note.
-    expect![""].assert_eq(&import_logs(&[&text[..text.len() - 2]]).notes());
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Skipped 1 line that had been cut off, beginning with 1.log, line 3: 2025-03-01 10:00:02.100000 I | raft: a1a1a1a1 became follower at term 1"#]].assert_eq(&import_logs(&[&text[..text.len() - 2]]).notes());
 }
 
 #[test]
@@ -240,7 +246,7 @@ fn a_term_learned_before_its_election_reveals_a_time_zone_offset() {
             < imported.position_of("n2: it learns of a higher term from n1")
     );
     assert!(imported.cluster.now().as_millis() < 1_000);
-    expect![""].assert_eq(&imported.notes());
+    expect!["n2's clock is behind, so Kvorum shifted its timestamps by about 14400 s."].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -250,7 +256,9 @@ fn elections_out_of_term_order_are_noted_if_no_line_links_the_clocks() {
     // Another node wins the next term, but its clock is four hours behind.
     let later =
         log.replace("vault-2", "vault-1").replace("term=18", "term=19").replace("T10:", "T06:");
-    expect![""].assert_eq(&import_logs(&[log, later]).notes());
+    expect![[r#"
+        The leader of term 18 was elected long after the leader of term 19. If the logs use different time zones, the order and timing of events across nodes are wrong.
+        The list of members is unknown, so there may be more nodes. The quorum is unknown."#]].assert_eq(&import_logs(&[log, later]).notes());
 }
 
 #[test]
@@ -282,8 +290,8 @@ fn a_follower_that_names_a_second_leader_of_a_term_reveals_a_violation() {
     let contradictions = second.observation().contradictions();
     let fact = &contradictions[0].facts[1];
 
-    expect![""].assert_eq(&fact.title);
-    expect![""].assert_eq(&fact.made_by.text);
+    expect!["n2 is the leader of term 7"].assert_eq(&fact.title);
+    expect!["A log line says so."].assert_eq(&fact.made_by.text);
     second.assert_logged("n2: n3 names it as the leader of term 7");
 
     // If the follower names it for the next term, there's no violation, even though the new
@@ -302,7 +310,7 @@ fn the_quorum_comes_from_a_member_list_rather_than_the_nodes_mentioned() {
     let log = excerpt("silent-leader.log");
     let unlisted = import_logs(&[&log]);
     assert_eq!(unlisted.names(), ["a1a1a1a1a1a1a1a1", "b2b2b2b2b2b2b2b2", "c3c3c3c3c3c3c3c3"]);
-    expect![""].assert_eq(&unlisted.notes());
+    expect!["The list of members is unknown, so there may be more nodes. The quorum is unknown."].assert_eq(&unlisted.notes());
     assert_eq!(unlisted.observation().view().summary.members, 0, "the page shows no quorum then");
 
     // A candidate shows no vote count either.
@@ -334,7 +342,7 @@ fn a_json_array_on_one_line_is_rejected() {
     let array = format!("[{}]", excerpt("second-leader.log").trim_end().replace('\n', ","));
     let why = try_import(&[array], &Options::default()).err().expect("a refusal").to_string();
 
-    expect![""].assert_eq(&why);
+    expect!["1.log, line 1: Kvorum reads JSON with one object per line. Convert an array with `jq -c '.[]'`, or indented objects with `jq -c .`"].assert_eq(&why);
 }
 
 #[test]

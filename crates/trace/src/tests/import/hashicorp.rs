@@ -85,7 +85,10 @@ fn vault_nodes_with_the_same_wildcard_address_are_named_after_their_files() {
 
     assert_eq!(imported.names(), ["1.log", "2.log"]);
     assert_eq!(imported.states(), "n1 follower 0, n2 leader 6");
-    expect![""].assert_eq(&imported.notes());
+    expect![[r#"
+        Kvorum couldn't determine the address of 1.log, so it ignored what other nodes logged about that node.
+        Kvorum couldn't determine the address of 2.log, so it ignored what other nodes logged about that node.
+        The list of members is unknown, so there may be more nodes. The quorum is unknown."#]].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -163,7 +166,9 @@ fn a_node_with_an_unlisted_address_is_matched_to_a_member_only_with_evidence() {
     // If it loses only alder, it could be birch or cedar.
     let unknown = import_logs(&[with(&[&lost[0]])]);
     assert_eq!(unknown.names(), ["192.0.2.12:7000", "alder.example:7000"]);
-    expect![""].assert_eq(&unknown.notes());
+    expect![[r#"
+        192.0.2.12:7000 isn't in the member list, so Kvorum left out any members that might be the same node under another address.
+        The list of members is unknown, so there may be more nodes. The quorum is unknown."#]].assert_eq(&unknown.notes());
 
     // If it says that it isn't a member, it's a fourth node.
     let outsider = with(&["not part of stable configuration, aborting election"]);

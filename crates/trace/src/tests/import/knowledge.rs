@@ -62,10 +62,10 @@ fn a_denied_vote_reveals_the_new_leader_without_claiming_an_outage() {
     let imported = import_logs(&[excerpt("refused-vote.log")]);
     let changes = LeaderHistory::of(&imported.observation()).changes;
 
-    expect![""].assert_eq(&changes[0].to_string());
+    expect!["n2 has taken over from n1 by now; the time without a leader is unknown."].assert_eq(&changes[0].to_string());
     assert_eq!(changes[0].at.as_millis(), 3_000);
     assert!(changes.iter().all(|change| change.leaderless.is_none()), "{changes:?}");
-    expect![""].assert_eq(&imported.phases()[2]);
+    expect!["n1 followed n2. refusal"].assert_eq(&imported.phases()[2]);
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_follower_that_names_another_leader_shows_a_change() {
     )])
     .changes();
 
-    expect![""].assert_eq(&changes[1]);
+    expect!["n3 has taken over from n2 by now; the time without a leader is unknown. ? why n2 lost leadership"].assert_eq(&changes[1]);
 }
 
 #[test]
@@ -148,7 +148,9 @@ fn an_etcd_pre_candidates_phase_lists_denied_votes_and_unreachable_peers() {
     ])]);
 
     // The timeout nine minutes later is a separate phase.
-    expect![""].assert_eq(&imported.phases().join("\n"));
+    expect![[r#"
+        n1 had no known leader for at least 2.000 s and ran for election; it failed to reach n3. denied-vote lost-peer
+        n1 had no known leader. timeout"#]].assert_eq(&imported.phases().join("\n"));
     assert_eq!(imported.import.notes, [""; 0]);
 }
 
@@ -184,7 +186,7 @@ fn an_excerpt_claims_no_outage_that_the_whole_log_lacks() {
 fn a_second_leader_of_the_same_term_is_not_reported_as_a_takeover() {
     let second = import_logs(&[excerpt("portless.log")]).changes().remove(1);
 
-    expect![""].assert_eq(&second);
+    expect!["n2 becomes the leader in term 2, after n2 had no known leader for at least 0.020 s. ? why this term has two leaders"].assert_eq(&second);
 }
 
 #[test]
@@ -192,7 +194,7 @@ fn a_follower_losing_its_leader_does_not_prove_that_the_leader_stepped_down() {
     let lost =
         import_logs(&[etcd_log(&["00:00.0 raft.node: a lost leader b at term 7"])]).changes();
 
-    expect![""].assert_eq(&lost[0]);
+    expect!["n1 has lost its leader, n2, and Kvorum found no new one. ? why a node gave up on n2"].assert_eq(&lost[0]);
 }
 
 #[test]
@@ -203,7 +205,7 @@ fn a_follower_keeps_its_leader_through_a_vote_and_an_outdated_message() {
         "00:02.0 a [term: 7] ignored a MsgApp message with lower term from c [term: 6]",
     ])]);
 
-    expect![""].assert_eq(&imported.phases().join("\n"));
+    expect!["n1 followed n2 in term 7. vote lower-term"].assert_eq(&imported.phases().join("\n"));
 }
 
 #[test]
@@ -244,7 +246,7 @@ fn lines_with_the_same_whole_second_timestamp_give_no_outage_duration() {
         "00:07 ab became leader at term 2",
     ])]);
 
-    expect![""].assert_eq(&imported.changes()[0]);
+    expect!["n1 becomes the leader in term 2. n1 timeout, ? which node, if any, was the previous leader"].assert_eq(&imported.changes()[0]);
 }
 
 #[test]
@@ -255,11 +257,11 @@ fn a_line_belongs_to_the_role_in_which_it_was_written() {
         "00:07.5 ab became candidate at term 2",
         "00:07.5 ab became leader at term 2",
     ]);
-    expect![""].assert_eq(&import_logs(&[won_at_once]).phases()[1]);
+    expect!["n1 acted as the leader in term 2."].assert_eq(&import_logs(&[won_at_once]).phases()[1]);
 
     // Only a leader logs "Failed to contact", and the earlier denial isn't part of that phase.
     let lines = ["Rejecting vote from 192.0.2.2:1 since", "Failed to contact 192.0.2.2:1 in 3s"];
-    expect![""].assert_eq(&import_logs(&[hashicorp_log("", &lines)]).phases()[1]);
+    expect!["n1 acted as the leader; it failed to reach n2. lost-peer"].assert_eq(&import_logs(&[hashicorp_log("", &lines)]).phases()[1]);
 }
 
 #[test]
@@ -330,7 +332,7 @@ fn a_leader_known_by_name_and_later_by_address_is_not_reported_as_replaced() {
     let changes =
         import_logs(&[announced.to_string() + &hashicorp_log("", &[FOLLOWS, denies_vote])])
             .changes();
-    expect![""].assert_eq(&changes[1]);
+    expect!["n2 has been elected by now. ? which node, if any, was the previous leader"].assert_eq(&changes[1]);
 }
 
 #[test]
@@ -351,7 +353,7 @@ fn connections_lost_during_a_shutdown_are_not_reported_as_unreachable_peers() {
         "00:07.2 peer cd became inactive",
     ])]);
 
-    expect![""].assert_eq(&imported.phases()[0]);
+    expect!["n1 followed n2 in term 5. shutdown"].assert_eq(&imported.phases()[0]);
 }
 
 #[test]
@@ -408,7 +410,9 @@ fn denying_a_vote_does_not_imply_that_a_node_is_a_follower() {
 fn vote_requests_show_a_past_candidacy_rather_than_an_outage() {
     let phases = import_logs(&[excerpt("asks-for-votes.log")]).phases();
 
-    expect![""].assert_eq(&phases.join("\n"));
+    expect![[r#"
+        n1 had run for election; it failed to reach n2 and n3. candidacy lost-peer lost-peer higher-term
+        n1 was a follower."#]].assert_eq(&phases.join("\n"));
 }
 
 #[test]

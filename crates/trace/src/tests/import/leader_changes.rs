@@ -121,15 +121,17 @@ fn a_line_without_a_node_id_is_attributed_in_concatenated_but_not_interleaved_lo
 
     // The warning is in the old leader's part of the file.
     let concatenated = import_logs(&[successor_log() + &leader]);
-    expect![""].assert_eq(&concatenated.changes()[1]);
+    expect!["n2 takes over from n1 in term 8, after n2 had no known leader for at least 0.200 s. n1 slow-disk, n2 timeout"].assert_eq(&concatenated.changes()[1]);
 
     // Once the lines are sorted by timestamp, either node could have written it.
     let all = successor_log() + &leader;
     let mut mixed: Vec<_> = all.lines().collect();
     mixed.sort_by_key(|line| &line[..21]);
     let mixed = import_logs(&[mixed.join("\n")]);
-    expect![""].assert_eq(&mixed.notes());
-    expect![""].assert_eq(&mixed.changes()[1]);
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Skipped 1 line from an unknown node, beginning with 1.log, line 2: 2025-03-01 10:04:59.0 I | wal: sync duration of 2.5s, expected less than 1s"#]].assert_eq(&mixed.notes());
+    expect!["n2 takes over from n1 in term 8, after n2 had no known leader for at least 0.200 s. n2 timeout, ? why n1 seemed unresponsive"].assert_eq(&mixed.changes()[1]);
 }
 
 #[test]
@@ -141,7 +143,7 @@ fn an_isolated_nodes_earlier_timeouts_do_not_lengthen_the_outage() {
         import_logs(&[successor_log(), etcd_log(&timeouts.each_ref().map(String::as_str))]);
 
     // Only b's own election counts, from 05:01.0 to 05:01.2.
-    expect![""].assert_eq(&imported.changes()[1]);
+    expect!["n1 takes over from n3 in term 8, after n1 had no known leader for at least 0.200 s. n2 timeout, n1 timeout, ? why n3 seemed unresponsive"].assert_eq(&imported.changes()[1]);
 }
 
 #[test]
@@ -151,7 +153,7 @@ fn the_restart_of_a_follower_does_not_explain_a_silent_leader() {
         lastterm: 7]";
     let log = successor_log().replacen('\n', &format!("\n{}", etcd_log(&[start])), 1);
     let changes = import_logs(&[log]).changes();
-    expect![""].assert_eq(&changes[1]);
+    expect!["n1 takes over from n2 in term 8, after n1 had no known leader for at least 0.200 s. n1 stop, n1 timeout, ? why n2 seemed unresponsive"].assert_eq(&changes[1]);
 }
 
 #[test]
@@ -159,14 +161,14 @@ fn a_log_that_ends_during_an_election_leaves_the_leader_uncertain() {
     // Drop the line in which b wins.
     let log = successor_log().lines().take(3).collect::<Vec<_>>().join("\n");
 
-    expect![""].assert_eq(&import_logs(&[log]).changes()[1]);
+    expect!["A node started an election, but Kvorum found no winner. n1 timeout, ? whether n2 is still the leader"].assert_eq(&import_logs(&[log]).changes()[1]);
 }
 
 #[test]
 fn a_log_that_ends_after_a_step_down_reports_no_new_leader() {
     let changes = import_logs(&[excerpt("pod-names.log")]).changes();
 
-    expect![""].assert_eq(&changes[1]);
+    expect!["n1 is no longer the leader, and Kvorum found no new leader. n1 lost-peer, n1 no-quorum, n2 timeout"].assert_eq(&changes[1]);
 }
 
 #[test]
@@ -182,7 +184,9 @@ fn a_timeout_line_reveals_an_intermediate_leader_whose_log_is_missing() {
         reached, starting election\n";
     let log = log.replace("2025/03/01 10:30:03", &format!("{timeout}2025/03/01 10:30:03"));
 
-    expect![""].assert_eq(&import_logs(&[log]).changes().join("\n"));
+    expect![[r#"
+        n2 has taken over from n1 by now; the time without a leader is unknown. n1 lost-peer, n1 no-quorum
+        n1 takes over from n2 in term 5, after n1 had no known leader for about 1 s. n1 timeout, ? why n2 seemed unresponsive"#]].assert_eq(&import_logs(&[log]).changes().join("\n"));
 }
 
 #[test]
@@ -196,8 +200,8 @@ fn a_lost_peer_explains_a_timeout_only_if_it_is_the_node_that_timed_out() {
     };
 
     // It's b that times out, so losing c leaves the question open.
-    expect![""].assert_eq(&change_after_losing("c"));
-    expect![""].assert_eq(&change_after_losing("b"));
+    expect!["n2 takes over from n1 in term 8, after n2 had no known leader for at least 0.200 s. n1 lost-peer, n2 timeout, ? why n1 seemed unresponsive"].assert_eq(&change_after_losing("c"));
+    expect!["n2 takes over from n1 in term 8, after n2 had no known leader for at least 0.200 s. n1 lost-peer, n2 timeout"].assert_eq(&change_after_losing("b"));
 }
 
 #[test]
@@ -247,7 +251,7 @@ fn a_node_with_a_wildcard_address_still_identifies_its_former_leader() {
         import_logs(&[excerpt("heartbeat-timeout.log").replace("vault-2.example", "[::]")]);
 
     assert_eq!(imported.names(), ["1.log", "vault-0.example:8201"]);
-    expect![""].assert_eq(&imported.changes()[0]);
+    expect!["n1 takes over from n2 in term 18, after n1 had no known leader for at least 0.100 s. n1 timeout, ? why n2 seemed unresponsive"].assert_eq(&imported.changes()[0]);
 }
 
 #[test]
@@ -272,7 +276,12 @@ fn the_apps_event_log_lists_the_causes_before_the_leader_change() {
     let news = opened.lines(0).filter(|line| line.is_news()).map(|line| line.sentence().text);
     let news: Vec<_> = news.filter(|text| text.contains(": it")).collect();
 
-    expect![""].assert_eq(&news.join("\n"));
+    expect![[r#"
+        n1: its disk is slow: slow fdatasync, took 2.4s (1.log, line 2)
+        n1: its heartbeats are late: failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk, exceeded-duration 2.2s (1.log, line 3)
+        n1: it can't reach n3: peer became inactive (message send to peer failed), error i/o timeout (1.log, line 4)
+        n1: it steps down, because no majority answers: a1a1a1a1a1a1a1a1 stepped down to follower since quorum is not active (1.log, line 5)
+        n2: it has taken over from n1 by now, in term 8, after n1 had no known leader for at least 0.897 s."#]].assert_eq(&news.join("\n"));
 }
 
 /// The leader of each sample was killed, then one was paused, and the last two were stopped.
@@ -342,7 +351,7 @@ fn symptoms_from_a_pattern_table_are_reported_as_causes() {
     let imported =
         try_import(&[log], &Options { patterns: table.ok(), ..Options::default() }).unwrap();
 
-    expect![""].assert_eq(&imported.changes()[1]);
+    expect!["n2 takes over from n1 in term 2, after about 2 s without a leader. n1 lost-peer, n1 no-quorum"].assert_eq(&imported.changes()[1]);
 }
 
 /// The change from `a`, whose log has these lines, to `b`.

@@ -56,15 +56,15 @@ fn each_course_test_is_a_run_and_the_worst_one_is_selected() {
 
     // If nothing went wrong, the last run is selected.
     import_logs(&[first.clone() + &last]).assert_no_violations();
-    expect![""].assert_eq(&note(first.clone() + &last));
+    expect!["There are 2 runs. This is run 2, from 1.log, line 10: Test (3A): last ..."].assert_eq(&note(first.clone() + &last));
 
     // A failed test takes priority.
     let failed = first.clone() + "--- FAIL: TestFirst3A (2.51s)\n";
-    expect![""].assert_eq(&note(failed.clone() + &last));
+    expect!["There are 2 runs. This is run 1, from 1.log, line 1: Test (3A): first ..."].assert_eq(&note(failed.clone() + &last));
 
     // A violation, here a second leader of term 1, takes priority over a failed test.
     let broken = course_test_log("broken", 0) + "003200 LEAD S1 Achieved majority for T:1\n";
-    expect![""].assert_eq(&note(failed + &broken + &last));
+    expect!["There are 3 runs. This is run 2, from 1.log, line 11: Test (3A): broken ..."].assert_eq(&note(failed + &broken + &last));
 
     // An explicit choice overrides the default, if that run exists.
     let run = |run| try_import(&[first.clone() + &last], &Options { run, ..Options::default() });
@@ -121,7 +121,7 @@ fn the_manuals_pattern_table_reads_its_example_log_also_as_a_dropped_file() {
 
     // An invalid table is an error, and a file that is no table isn't treated as one.
     let wrong = import_dropped(&[file("my.patterns", "\nleader"), file("1.log", log)]);
-    expect![""].assert_eq(&wrong.unwrap().unwrap_err());
+    expect!["my.patterns, line 2: the pattern is missing"].assert_eq(&wrong.unwrap().unwrap_err());
     assert!(import_dropped(&[file("ann.txt", "answer=1.x"), file("1.log", log)]).is_none());
 }
 
@@ -175,12 +175,18 @@ fn an_invalid_pattern_is_rejected_with_its_line_number() {
     // The comment and the blank line count, so each row is on line 3.
     let errors = invalid_rows.map(|row| Patterns::parse(&format!("# mine\n\n{row}")).unwrap_err());
 
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        line 3: `boss` is not a keyword. A row must begin with follower, pre-candidate, candidate, leader, state, asks, polls, quorum, grants, refuses, got-vote, got-refusal, appends, start, stop, adds, removes, mentions, show, run, failed, slow-disk, disk-error, late-heartbeat, lost-peer, no-quorum, timeout, transfer, take-over, aborted-transfer, higher-term, lost-leader, step-down, removal, shutdown, no-leader, no-election, refusal, denied-vote, found-peer, unknown-to-peer, other-log, lower-term, or clock
+        line 3: there is no placeholder {name}. The valid placeholders are {node}, {peer}, {leader}, {vote}, {term}, {commit}, {applied}, {last}, {last_term}, {prev}, {prev_term}, {count}, and {*}
+        line 3: {term} needs a word or a space before it
+        line 3: {term} needs a word next to it
+        line 3: a pattern for `grants` must include {term}
+        line 3: `clock` needs a unit such as 1s, 1ms, 100us, or 1ns"#]].assert_eq(&errors.join("\n"));
 }
 
 #[test]
 fn a_table_without_patterns_is_rejected() {
-    expect![""].assert_eq(&Patterns::parse("# mine").unwrap_err());
+    expect!["this file contains no patterns"].assert_eq(&Patterns::parse("# mine").unwrap_err());
 }
 
 #[test]
@@ -188,5 +194,5 @@ fn the_first_line_that_exceeds_the_node_limit_is_rejected() {
     let log: String = (1..=60).map(|node| format!("node-{node} leads {node}\n")).collect();
     let why = import_with_table("leader {node} leads {term}", &[&log]).err().unwrap().to_string();
 
-    expect![""].assert_eq(&why);
+    expect!["1.log, line 52: Kvorum can show at most 51 nodes, and `node-52` would exceed that limit"].assert_eq(&why);
 }

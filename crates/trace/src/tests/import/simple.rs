@@ -146,7 +146,15 @@ fn an_invalid_trace_line_is_rejected_with_its_line_number() {
         let trace = format!("{LEADER_LINE}{line}\n{LEADER_LINE}");
         try_import(&[trace], &Options::default()).err().expect(line).to_string()
     });
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        1.log, line 2: `state` must be follower, pre-candidate, candidate, leader, started, or stopped
+        1.log, line 2: a `leader` line must include `term`
+        1.log, line 2: `term` must be a whole number
+        1.log, line 2: `time` must be a number of seconds or a date
+        1.log, line 2: invalid JSON at column 25
+        1.log, line 2: a message needs `from` and `to`
+        1.log, line 2: this line has an `answer`, but the client has no pending request
+        1.log, line 2: `request` must look like `get x`, `set x 1`, `cas x 1 2`, or `delete x`"#]].assert_eq(&errors.join("\n"));
 
     // As the last line, each is still an error rather than a line that was cut off.
     for line in invalid_lines {

@@ -43,8 +43,10 @@ fn a_pasted_hashicorp_section_that_names_no_node_is_skipped() {
 
     let imported = import_logs(&[format!("{leads}The second node:\n{other}")]);
 
-    expect![""].assert_eq(&imported.phases().join("\n"));
-    expect![""].assert_eq(&imported.notes());
+    expect!["n1 acted as the leader."].assert_eq(&imported.phases().join("\n"));
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Skipped 1 line from an unknown node, beginning with 1.log, line 3: 2025/03/01 10:00:00 [INFO] raft: failed to contact quorum of nodes, stepping down"#]].assert_eq(&imported.notes());
 }
 
 #[test]
@@ -74,7 +76,7 @@ fn a_late_heartbeat_warning_without_a_node_id_shows_a_leader() {
     let late = import_logs(&[excerpt("late-heartbeat.log")]);
 
     assert_eq!((late.import.format, late.changes().len()), ("etcd logs", 0));
-    expect![""].assert_eq(&late.phases().join("\n"));
+    expect!["n1 acted as the leader. late-heartbeat"].assert_eq(&late.phases().join("\n"));
 }
 
 #[test]
@@ -89,7 +91,7 @@ fn etcd_lines_without_a_node_id_are_attributed_to_their_hosts() {
 fn a_lost_peer_is_reported_even_if_the_line_has_no_node_id() {
     let lost = import_logs(&[etcd_log(&["00:00.0 rafthttp: peer b became inactive"])]);
 
-    expect![""].assert_eq(&lost.phases().join("\n"));
+    expect!["n1 had an unknown role; it failed to reach n2. lost-peer"].assert_eq(&lost.phases().join("\n"));
 }
 
 #[test]
@@ -118,5 +120,7 @@ fn a_follower_line_right_after_a_leader_line_makes_the_writer_unclear() {
 fn two_json_objects_on_one_line_are_skipped_as_a_cut_line() {
     let first_lines_joined = excerpt("lost-leader.log").replacen('\n', "", 1);
 
-    expect![""].assert_eq(&import_logs(&[first_lines_joined]).notes());
+    expect![[r#"
+        The list of members is unknown, so there may be more nodes. The quorum is unknown.
+        Skipped 1 line that had been cut off, beginning with 1.log, line 1: {"level":"info","ts":"2025-05-06T09:00:00.000Z","logger":"raft","msg":"raft.node: aaaa000000000001 elected leader bbbb000000000002 at term 6"}{"level":"info","ts":"2025-05-06T09:05:00.000Z","logger":""#]].assert_eq(&import_logs(&[first_lines_joined]).notes());
 }

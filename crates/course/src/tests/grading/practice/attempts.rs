@@ -40,7 +40,7 @@ fn changing_an_answer_causes_a_warning_but_continuing_doesnt() {
 
     // Correcting the third answer changes one.
     let changed = warnings(practice_submission(&set(), "ADA", 3, 0));
-    expect![""].assert_eq(&changed[0]);
+    expect!["Check Ada's work in b.txt: the first answers differ from those in a.txt, although the problems are the same."].assert_eq(&changed[0]);
 }
 
 #[test]

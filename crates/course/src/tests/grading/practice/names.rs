@@ -114,7 +114,7 @@ fn a_name_in_another_script_counts_with_a_warning() {
     let gradebook = gradebook_of(&[(&moodle_file("王明", 1), &link)]);
 
     assert_eq!(gradebook.records[0].points.to_string(), "0.25");
-    expect![""].assert_eq(&gradebook.warnings()[0]);
+    expect!["Check 王明's work in 王明_1_assignsubmission_file/work.txt: the name “Wang Ming” couldn't be verified because your class list uses a different writing system."].assert_eq(&gradebook.warnings()[0]);
 }
 
 #[test]

@@ -63,9 +63,9 @@ fn a_variant_that_doesnt_belong_to_the_name_is_flagged() {
     let reseeded = edited_link(|head| head["practice"]["seed"] = json!(7));
     let unnamed = link_to(&practice_submission(&set(), " ", 8, 0));
 
-    expect![""].assert_eq(&flag_reason(renamed));
-    expect![""].assert_eq(&flag_reason(reseeded));
-    expect![""].assert_eq(&flag_reason(unnamed));
+    expect!["these answers (6 of 8 correct) are for a different variant than the one for this student's name"].assert_eq(&flag_reason(renamed));
+    expect!["these answers (0 of 8 correct) are for a different variant than the one for this student's name"].assert_eq(&flag_reason(reseeded));
+    expect!["this practice submission (8 of 8 correct) doesn't include a name"].assert_eq(&flag_reason(unnamed));
 }
 
 #[test]
@@ -90,7 +90,10 @@ fn a_set_that_wasnt_assigned_is_flagged() {
         assert_eq!(correct_count(&without_assignment[0]), Some(1));
     }
 
-    expect![""].assert_eq(&reasons.join("\n"));
+    expect![[r#"
+        this isn't the practice set that was assigned
+        this isn't the practice set that was assigned
+        this isn't the practice set that was assigned"#]].assert_eq(&reasons.join("\n"));
 }
 
 #[test]
@@ -106,7 +109,11 @@ fn an_unknown_version_or_too_many_problems_is_rejected_with_a_reason() {
         edited_link(|head| head["challenge"] = json!(oversized)),
         edited_link(|head| head["challenge"] = json!(set_id_replacing("-8-", "-51-"))),
     ];
-    expect![""].assert_eq(&links.map(flag_reason).join("\n"));
+    expect![[r#"
+        this practice set needs version 3 of the problem generator; try grading it with a newer release of Kvorum
+        this practice set needs version 9 of the problem generator; try grading it with a newer release of Kvorum
+        a practice set must have between 1 and 50 problems
+        a practice set must have between 1 and 50 problems"#]].assert_eq(&links.map(flag_reason).join("\n"));
 
     // An assignment with such an ID can't be parsed.
     let errors = [newer, oversized].map(|id| {
@@ -114,7 +121,9 @@ fn an_unknown_version_or_too_many_problems_is_rejected_with_a_reason() {
         let link = Assignment { parts, ..Assignment::default() }.to_fragment();
         Assignment::parse(&link).unwrap_err().to_string()
     });
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        this practice set needs version 3 of the problem generator; try a newer release of Kvorum
+        the ID of the practice set `practice-2-7-4000000-523478` is invalid"#]].assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -174,7 +183,7 @@ fn handing_in_another_students_variant_is_flagged_or_marked_as_a_copy() {
         .map(|row| (correct_count(row), row.same_as.as_deref().unwrap_or_default()))
         .collect();
     assert_eq!(marks, [(None, "t.csv:4"), (Some(8), "t.csv:4"), (Some(8), "")]);
-    expect![""].assert_eq(&rows[0].reason());
+    expect!["these answers (8 of 8 correct) are for the variant of someone named “Ada Okafor”"].assert_eq(&rows[0].reason());
     assert_eq!(rows[1].likeness().unwrap(), "the same variant as t.csv:4");
 
     let json =

@@ -56,7 +56,12 @@ fn the_caption_says_that_a_read_was_stale() {
         playground.director().beat().unwrap().text.clone()
     });
 
-    expect![""].assert_debug_eq(&captions);
+    expect![[r#"
+        [
+            "You read `x = a`. That's stale, because `b` was already acknowledged.",
+            "Read: `x = a`. That's stale, because `b` was already acknowledged.",
+        ]
+    "#]].assert_debug_eq(&captions);
 }
 
 #[test]

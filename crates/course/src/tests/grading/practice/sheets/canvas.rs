@@ -28,7 +28,9 @@ fn the_upload_has_only_the_graded_column_and_students() {
     let expected = "Student,ID,Section,Week 3 (77)\r\n    Points Possible,,,2.00\r\n\
         \"Okafor, Ada\",11,A,0.25\r\n";
     assert_eq!(filled.text, expected);
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        No grade was entered for 2 students in the sheet.
+        The new file leaves out what your sheet has in row 5. If you typed that in yourself, enter it in Canvas."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -84,7 +86,26 @@ fn a_doubtful_match_gets_a_warning_instead_of_a_grade() {
         warnings.push(filled.warnings.join("\n"));
     }
 
-    expect![""].assert_eq(&warnings.join("\n\n"));
+    expect![[r#"
+        Ada Okafor could belong in rows 2 and 3, so their grade of 0.25 wasn't entered.
+        No grade was entered for 2 students in the sheet.
+
+        Ada Okafor and okaforada (11) each match row 2, so no grade was entered.
+        No grade was entered for 1 student in the sheet.
+
+        okaforada (11) could belong in rows 2 and 3, so their grade of 0.25 wasn't entered.
+        No grade was entered for 2 students in the sheet.
+
+        okaforada (11) isn't in the sheet, so their grade of 0.25 wasn't entered.
+        No grade was entered for 1 student in the sheet.
+
+        okaforada (11) earned 0.25, but the sheet has “EX” in row 2, so it wasn't entered.
+        No grade was entered for 1 student in the sheet.
+        The new file leaves out what your sheet has in row 2. If you typed that in yourself, enter it in Canvas.
+
+        Nothing from okaforada (11) in row 2 could be graded, so no grade was entered.
+        No grade was entered for 1 student in the sheet.
+        The new file leaves out what your sheet has in row 2. If you typed that in yourself, enter it in Canvas."#]].assert_eq(&warnings.join("\n\n"));
 }
 
 #[test]
@@ -97,7 +118,9 @@ fn a_group_is_matched_only_by_its_members_id() {
 
     let filled = assert_fills(&sheet, &files, "1");
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        blueteam (99) isn't in the sheet, so their grade of 1 wasn't entered.
+        redteam (11) was matched to “Ada Okafor” in row 2 by ID, although the names differ. That's normal for a group's work."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -116,7 +139,7 @@ fn replacing_a_grade_causes_a_warning() {
     let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}Ada Okafor,11,,,A,0.25\n"));
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect!["The grade for okaforada (11) in row 2 was changed from 1.00 to 0.25."].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

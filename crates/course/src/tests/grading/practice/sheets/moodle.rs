@@ -48,7 +48,9 @@ fn an_anonymous_japanese_worksheet_is_filled_by_participant_id() {
     let file = "参加者_11_assignsubmission_file/a.txt";
     let filled = assert_fills(anonymous, &[(file, &quarter_point_link())], "0.25");
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        The maximum grade in Moodle is 100.00, but the tasks add up to 2. Grades aren't scaled, so you may want to change the points for each task.
+        No grade was entered for 1 student in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -68,7 +70,9 @@ fn a_missing_groups_grade_does_not_go_to_the_participant_with_its_id() {
 
     let filled = assert_fills(&sheet, &[(&group_file("Team Park", 17), &one_point_link())], "");
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        Team Park (17) has the same ID as “Tom Park” in row 2 but a different name, so their grade of 1 wasn't entered.
+        No grade was entered for 1 student in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -107,7 +111,9 @@ fn groups_that_share_a_file_name_get_no_grade() {
 
     let filled = assert_fills(&sheet, &[(&group_file("AB", 17), &one_point_link())], "");
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        AB (17) could belong in rows 2 and 3, so their grade of 1 wasn't entered.
+        No grade was entered for 2 students in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -125,7 +131,10 @@ fn a_warning_about_a_group_appears_once_and_names_its_rows() {
 
     let filled = fill(&sheet, &[(&group_file("Red", 17), &one_point_link())]);
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        The grade for Red (17) in rows 2 and 4 was changed from 2.00 to 1.
+        No grade was entered for 1 student in the sheet.
+        Moodle may skip the new grade in rows 2 and 4 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -142,7 +151,18 @@ fn a_grade_that_moodle_would_skip_is_not_counted() {
         warnings.push(filled.warnings.join("\n"));
     }
 
-    expect![""].assert_eq(&warnings.join("\n\n"));
+    expect![[r#"
+        Ada Okafor (11) earned 0.25, but Moodle has locked the grade in row 2, so it wasn't entered.
+        No grade was entered for 1 student in the sheet.
+
+        Ada Okafor (11) earned 0.25, but Moodle has locked the grade in row 2, so it wasn't entered.
+        No grade was entered for 1 student in the sheet.
+
+        The maximum grade in Moodle is 0.10, but the tasks add up to 2. Grades aren't scaled, so you may want to change the points for each task.
+        Ada Okafor (11) earned 0.25, which is above the maximum, so nothing was entered in row 2.
+        No grade was entered for 1 student in the sheet.
+
+        The sheet already had the right grade for 1 student."#]].assert_eq(&warnings.join("\n\n"));
 }
 
 #[test]
@@ -153,7 +173,7 @@ fn earlier_feedback_causes_a_warning_that_moodle_may_skip_the_grade() {
 
     let filled = fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]);
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect!["Moodle may skip the new grade in row 2 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it."].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn lowercase_headings_in_another_language_cause_a_warning() {
 
     let filled = fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]);
 
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect!["The sheet's headings are in lowercase, so Moodle may not recognize them. If it rejects the file, download the worksheet again."].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -104,7 +104,9 @@ fn rows_are_numbered_as_in_a_spreadsheet() {
 
     // Ada is in row 6. Blank lines count as rows, but the `sep=` line and the line break within a
     // cell do not.
-    expect![""].assert_eq(&filled.warnings.join("\n"));
+    expect![[r#"
+        The grade for okaforada (11) in row 6 was changed from 1 to 0.25.
+        No grade was entered for 1 student in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
@@ -118,5 +120,9 @@ fn a_sheet_with_irreversible_damage_is_rejected_with_the_cause() {
 
     let errors = sheets.map(|sheet| GradeSheet::parse(&sheet).unwrap_err().to_string());
 
-    expect![""].assert_eq(&errors.join("\n"));
+    expect![[r#"
+        Row 3 has the ID “1.23E+11”, but Canvas's IDs contain only digits. A spreadsheet may have reformatted it, so try exporting the gradebook again.
+        Row 3 has the ID “1.000”, but Canvas's IDs contain only digits. A spreadsheet may have reformatted it, so try exporting the gradebook again.
+        This isn't a Canvas gradebook or a Moodle grading worksheet. Use the CSV file that you exported, without moving or renaming its columns.
+        Row 3 doesn't start with an identifier such as “Participant 11”. Delete that row, or download the worksheet again."#]].assert_eq(&errors.join("\n"));
 }
