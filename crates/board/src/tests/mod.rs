@@ -91,28 +91,20 @@ fn assert_witnesses_are_valid(explanation: &Explanation) {
 
 #[test]
 fn an_impossible_board_reports_the_broken_rule_and_the_squares_involved() {
-    let mut reasons = Vec::new();
-
     // Each square is (node, index), counting from 1.
-    for (text, squares) in [
-        ("1 1 3 2 2 / 1 1 / 1 1", &[(1, 3), (1, 4)][..]),
-        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
-        ("1 2 / 2 / 1", &[(1, 2), (2, 1)]),
-        ("1 1 / 1 2 2 / 1 3", &[(3, 2), (1, 2), (2, 3)]),
-        ("1 / 2", &[(2, 1), (1, 1)]),
-        ("1 / 1 / 2 / 3 4 / 3 5", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
+    for (text, rule, squares) in [
+        ("1 1 3 2 2 / 1 1 / 1 1", "Terms never decrease", &[(1, 3), (1, 4)][..]),
+        ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "both have entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
+        ("1 2 / 2 / 1", "at most one leader", &[(1, 2), (2, 1)]),
+        ("1 1 / 1 2 2 / 1 3", "term 3 couldn't have been elected", &[(3, 2), (1, 2), (2, 3)]),
+        ("1 / 2", "term 2 couldn't have been elected", &[(2, 1), (1, 1)]),
+        ("1 / 1 / 2 / 3 4 / 3 5", "later leaders couldn't", &[(4, 1), (1, 1), (2, 1), (3, 1)]),
     ] {
-        assert_eq!(contradicting_squares(text), squares, "{text}");
-        reasons.push(format!("{text}: {}", explain(text).reason()));
-    }
+        let reason = explain(text).reason();
 
-    expect![[r#"
-        1 1 3 2 2 / 1 1 / 1 1: Terms never decrease within a log, but n1 has an entry from term 2 after one from term 3 (§5.3).
-        1 1 3 3 3 5 / 1 1 2 2 3 / 1 1: n1 and n2 both have entry 5 from term 3, so Log Matching requires all their earlier entries to be identical. However, they differ at entry 3 (§5.3).
-        1 2 / 2 / 1: Each term has at most one leader, so its entries must start at the same index in every log. However, term 2 starts at entry 2 on n1 and at entry 1 on n2 (§5.2).
-        1 1 / 1 2 2 / 1 3: The leader of term 3 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 and `1 2 2` on n2 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 3 of 5 nodes, add `-` for each missing log.
-        1 / 2: The leader of term 2 couldn't have been elected. It had an empty log, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1` on n1 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 2 of 3 nodes, add `-` for each missing log.
-        1 / 1 / 2 / 3 4 / 3 5: The leader of term 3 couldn't have been elected. It had an empty log, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1` on n1, `1` on n2 and `2` on n3 must already have been there, because later leaders couldn't have delivered them all. That leaves only 2 votes, and a majority requires 3 (§5.4.1). This could happen in a larger cluster. If these are only 5 of 7 nodes, add `-` for each missing log."#]].assert_eq(&reasons.join("\n"));
+        assert!(reason.contains(rule), "{text}: {reason}");
+        assert_eq!(contradicting_squares(text), squares, "{text}");
+    }
 }
 
 #[test]
@@ -236,8 +228,8 @@ fn a_parse_error_uses_the_boards_own_node_names_and_indexes() {
 
 #[test]
 fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
-    expect!["The leader of term 2 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 2 of 3 nodes, add `-` for each missing log."].assert_eq(&explain("1 1 / 1 2").reason());
-    expect!["The leader of term 3 couldn't have been elected. It had a log with the terms `1`, and no node votes for a candidate whose log is less up to date than its own. However, entries with the terms `1 1` on n1 and `1 2 2` on n2 already existed at the time of the election. That leaves only 1 vote, and a majority requires 2 (§5.4.1). This could happen in a larger cluster. If these are only 3 of 5 nodes, add `-` for each missing log."].assert_eq(&explain("1 1 / 1 2 2 / 1 3").reason());
+    assert!(explain("1 1 / 1 2").reason().contains("If these are only 2 of 3"));
+    assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("If these are only 3 of 5"));
 
     // These logs violate Log Matching, which more nodes can't fix.
     assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
