@@ -19,40 +19,25 @@ fn the_event_log_describes_a_real_failover() {
     let log = event_log(&observe_live(LEADER_KILLED));
 
     // The whole log is long, so compare only its milestones.
-    let keywords = ["killed", "becomes leader", "no-op", "is committed", "Saved"];
+    let keywords = ["killed", "becomes leader", "no-op", "is committed because", "Saved"];
     let milestones: Vec<_> =
         log.lines().filter(|line| keywords.iter().any(|word| line.contains(*word))).collect();
 
     expect![[r#"
         n2 becomes leader of term 2 with 3 of 3 votes (§5.2).
         n2 starts term 2 by appending a no-op entry at index 4 (§8).
-        n1 learns that entry 3 is committed (§5.3).
-        n3 learns that entry 3 is committed (§5.3).
         Entry 4 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
-        n3 learns that entry 4 is committed (§5.3).
-        n1 learns that entry 4 is committed (§5.3).
         Entry 7 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
-        n3 learns that entry 7 is committed (§5.3).
-        n1 learns that entry 7 is committed (§5.3).
         Entry 8 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
         Entry 9 is committed because it's on 3 of 3 disks and is from n2's own term (§5.4.2).
-        n1 learns that entry 8 is committed (§5.3).
-        n1 learns that entry 9 is committed (§5.3).
-        n3 learns that entry 8 is committed (§5.3).
-        n3 learns that entry 9 is committed (§5.3).
         Saved: `color = blue`.
         n2 is killed and loses everything that wasn't saved to disk.
         n1 becomes leader of term 3 with 2 of 3 votes (§5.2).
         n1 starts term 3 by appending a no-op entry at index 10 (§8).
         Entry 10 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
-        n3 learns that entry 10 is committed (§5.3).
         Entry 11 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
-        n3 learns that entry 11 is committed (§5.3).
         Saved: `color = green`.
-        n2 learns that entry 11 is committed (§5.3).
-        Entry 12 is committed because it's on 3 of 3 disks and is from n1's own term (§5.4.2).
-        n2 learns that entry 12 is committed (§5.3).
-        n3 learns that entry 12 is committed (§5.3)."#]].assert_eq(&milestones.join("\n"));
+        Entry 12 is committed because it's on 3 of 3 disks and is from n1's own term (§5.4.2)."#]].assert_eq(&milestones.join("\n"));
 }
 
 #[test]

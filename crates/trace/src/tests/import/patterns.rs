@@ -175,13 +175,14 @@ fn an_invalid_pattern_is_rejected_with_its_line_number() {
     // The comment and the blank line count, so each row is on line 3.
     let errors = invalid_rows.map(|row| Patterns::parse(&format!("# mine\n\n{row}")).unwrap_err());
 
+    // The first error goes on to list every keyword.
+    assert!(errors[0].starts_with("line 3: `boss` is not a keyword"), "{}", errors[0]);
     expect![[r#"
-        line 3: `boss` is not a keyword. A row must begin with follower, pre-candidate, candidate, leader, state, asks, polls, quorum, grants, refuses, got-vote, got-refusal, appends, start, stop, adds, removes, mentions, show, run, failed, slow-disk, disk-error, late-heartbeat, lost-peer, no-quorum, timeout, transfer, take-over, aborted-transfer, higher-term, lost-leader, step-down, removal, shutdown, no-leader, no-election, refusal, denied-vote, found-peer, unknown-to-peer, other-log, lower-term, or clock
         line 3: there is no placeholder {name}. The valid placeholders are {node}, {peer}, {leader}, {vote}, {term}, {commit}, {applied}, {last}, {last_term}, {prev}, {prev_term}, {count}, and {*}
         line 3: {term} needs a word or a space before it
         line 3: {term} needs a word next to it
         line 3: a pattern for `grants` must include {term}
-        line 3: `clock` needs a unit such as 1s, 1ms, 100us, or 1ns"#]].assert_eq(&errors.join("\n"));
+        line 3: `clock` needs a unit such as 1s, 1ms, 100us, or 1ns"#]].assert_eq(&errors[1..].join("\n"));
 }
 
 #[test]

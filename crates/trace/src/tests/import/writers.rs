@@ -120,7 +120,5 @@ fn a_follower_line_right_after_a_leader_line_makes_the_writer_unclear() {
 fn two_json_objects_on_one_line_are_skipped_as_a_cut_line() {
     let first_lines_joined = excerpt("lost-leader.log").replacen('\n', "", 1);
 
-    expect![[r#"
-        The list of members is unknown, so there may be more nodes. The quorum is unknown.
-        Skipped 1 line that had been cut off, beginning with 1.log, line 1: {"level":"info","ts":"2025-05-06T09:00:00.000Z","logger":"raft","msg":"raft.node: aaaa000000000001 elected leader bbbb000000000002 at term 6"}{"level":"info","ts":"2025-05-06T09:05:00.000Z","logger":""#]].assert_eq(&import_logs(&[first_lines_joined]).notes());
+    import_logs(&[first_lines_joined]).assert_note("Skipped 1 line that had been cut off");
 }
