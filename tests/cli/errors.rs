@@ -94,21 +94,36 @@ fn an_input_file_without_content_is_rejected() {
     write_file("comment.kvorum", "# kill n1\n\n");
     write_file("empty.js", "\n");
 
-    expect![""].assert_eq(&error_of(&["run", "comment.kvorum"]));
-    expect![""].assert_eq(&error_of(&["trace", "empty.js"]));
-    expect![""].assert_eq(&error_of(&["swarm", "--program", "empty.js"]));
+    expect![[r#"
+        0 passed, 1 failed
+        error: comment.kvorum: this script has no commands
+    "#]].assert_eq(&error_of(&["run", "comment.kvorum"]));
+    expect![[r#"
+        error: empty.js: this script has no commands
+    "#]].assert_eq(&error_of(&["trace", "empty.js"]));
+    expect![[r#"
+        error: empty.js: this file is empty
+    "#]].assert_eq(&error_of(&["swarm", "--program", "empty.js"]));
 }
 
 #[test]
 fn invalid_seeds_are_rejected_with_an_example() {
-    expect![""].assert_eq(&error_of(&["swarm", "--seeds", "many"]));
+    expect![[r#"
+        error: `--seeds` takes a range such as 0..1000, not `many`
+    "#]].assert_eq(&error_of(&["swarm", "--seeds", "many"]));
 }
 
 #[test]
 fn unknown_contradictory_or_unsupported_faults_are_rejected() {
-    expect![""].assert_eq(&error_of(&["swarm", "--faults", "kil"]));
-    expect![""].assert_eq(&error_of(&["swarm", "--faults", "kill,no-kill"]));
-    expect![""].assert_eq(&error_of(&["swarm", "--faults", "wipe"]));
+    expect![[r#"
+        error: `kil` is not a fault. Choose from kill, tear, pause, timeout, partition, cut, fsync, cpu, clock, membership, transfer, snapshot, leader, disk, ask, demote, drop, delay, duplicate, wipe, separated by commas. To exclude a fault, prefix it with `no-`, as in `no-kill`. To turn off all faults, use `none`
+    "#]].assert_eq(&error_of(&["swarm", "--faults", "kil"]));
+    expect![[r#"
+        error: --faults includes both `kill` and `no-kill`. Remove one of them.
+    "#]].assert_eq(&error_of(&["swarm", "--faults", "kill,no-kill"]));
+    expect![[r#"
+        error: A simulated search doesn't support the `wipe` fault. It supports kill, tear, pause, timeout, partition, cut, fsync, cpu, clock, membership, transfer, snapshot, leader, disk, ask, demote, drop, delay, duplicate.
+    "#]].assert_eq(&error_of(&["swarm", "--faults", "wipe"]));
 }
 
 /// A program with a syntax error on line 3.

@@ -117,7 +117,9 @@ fn logs_over_the_total_size_limit_are_rejected() {
     let output = run_with_status(&["import", "huge.log", "huge.log", "--save", "refused.trace"], 2);
     fs::remove_file(huge).expect("it exists");
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        error: The logs total 600 MB, but Kvorum can import at most 512 MB. Trim them to the period you're interested in, for example with `journalctl --since` and `--until`.
+    "#]].assert_eq(&output);
 }
 
 #[test]
@@ -226,11 +228,21 @@ fn invalid_import_arguments_are_rejected_with_a_reason() {
     let error_for =
         |arguments: &str| run_in(&folder, &format!("import --save logs/saved {arguments}"), 2);
 
-    expect![""].assert_eq(&error_for("logs/a.log"));
-    expect![""].assert_eq(&error_for("logs/saved"));
-    expect![""].assert_eq(&error_for("--patterns logs/wrong logs/a.log"));
-    expect![""].assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
-    expect![""].assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
+    expect![[r#"
+        error: Nothing was imported: no recognized line shows a node's role, term, or messages. Kvorum can read logs from etcd, hashicorp/raft, and MIT's Raft lab. For other formats, write a patterns file and pass it to --patterns (see docs/test-your-system/logs.md).
+    "#]].assert_eq(&error_for("logs/a.log"));
+    expect![[r#"
+        error: logs/saved won't be overwritten because this command uses it. Choose another file for --save.
+    "#]].assert_eq(&error_for("logs/saved"));
+    expect![[r#"
+        error: logs/wrong: line 2: `wins` is not a keyword. A row must begin with follower, pre-candidate, candidate, leader, state, asks, polls, quorum, grants, refuses, got-vote, got-refusal, appends, start, stop, adds, removes, mentions, show, run, failed, slow-disk, disk-error, late-heartbeat, lost-peer, no-quorum, timeout, transfer, take-over, aborted-transfer, higher-term, lost-leader, step-down, removal, shutdown, no-leader, no-election, refusal, denied-vote, found-peer, unknown-to-peer, other-log, lower-term, or clock
+    "#]].assert_eq(&error_for("--patterns logs/wrong logs/a.log"));
+    expect![[r#"
+        error: logs/wrong: the mapping is not valid JSON: expected value at line 2 column 1
+    "#]].assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
+    expect![[r#"
+        error: There is no such run: the files contain only one run.
+    "#]].assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
 
     // The rest of this message comes from the operating system.
     assert_contains_all(&error_for("logs/none.log"), &["logs/none.log: can't be read"]);

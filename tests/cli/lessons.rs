@@ -19,21 +19,36 @@ fn run_lesson(name: &str, lesson: &str, status: i32) -> String {
 fn a_lesson_without_a_title_fails() {
     let output = run_lesson("title", "cluster 3\n#: A caption.\nwait leader\n", 1);
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        lesson-title.kvorum
+          FAILED: lesson-title.kvorum: it has no title: a first line such as `# Stale read`
+
+        0 passed, 1 failed
+    "#]].assert_eq(&output);
 }
 
 #[test]
 fn a_lesson_with_an_unknown_directive_fails() {
     let output = run_lesson("directive", &format!("{HEADER}#caption a\n"), 1);
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        lesson-directive.kvorum
+          FAILED: lesson-directive.kvorum: line 6, column 1: expected a lesson directive: #:, #id, #chapter, #seeds, #note, #predict, #choice, #feedback, #because, #show, #challenge, #goal, #allow, #forbid, #limit, #within, #hint, #solution, #after (a comment needs a space after `#`), found `#caption`
+
+        0 passed, 1 failed
+    "#]].assert_eq(&output);
 }
 
 #[test]
 fn a_lesson_with_a_timed_command_fails() {
     let output = run_lesson("command", &format!("{HEADER}#: a\nat 1s heal\n"), 1);
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        lesson-command.kvorum
+          FAILED: lesson-command.kvorum: line 7, column 1: a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`
+
+        0 passed, 1 failed
+    "#]].assert_eq(&output);
 }
 
 #[test]
@@ -44,7 +59,24 @@ fn a_lesson_fails_if_a_prediction_has_no_correct_choice() {
 
     let output = run_lesson("answers", &format!("{HEADER}{steps}"), 1);
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        lesson-answers.kvorum
+          > cluster 3 seed 7
+          > wait leader
+          0.242s n3's election timer expires after 242 ms, so it starts a pre-vote for term 1 (thesis §9.6).
+          0.255s n2's election timer expires after 255 ms, so it starts a pre-vote for term 1 (thesis §9.6).
+          0.267s n3 wins the pre-vote and starts an election for term 1 (§5.2).
+          0.279s n1 votes for n3 in term 1 because n3's log (empty) is at least as up to date as its own (§5.4.1).
+          0.287s n2 stops requesting votes because n3 is already in term 1 (§5.1).
+          0.287s n2 votes for n3 in term 1 because n3's log (empty) is at least as up to date as its own (§5.4.1).
+          0.299s n3 becomes leader of term 1 with 2 of 3 votes (§5.2).
+          0.299s n3 starts term 1 by appending a no-op entry at index 1 (§8).
+          > heal
+          0.299s All links are restored.
+          FAILED: lesson-answers.kvorum: no answer to step 2 comes true
+
+        0 passed, 1 failed
+    "#]].assert_eq(&output);
 }
 
 #[test]

@@ -72,21 +72,36 @@ fn an_invalid_count_is_rejected() {
     let errors =
         rejection_messages("--count", &["0", "-3", "10001", "99999999999999999999", "many"]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        error: invalid value '0' for '--count <NUMBER>': A practice set must have between 1 and 10000 problems.
+        error: invalid value '-3' for '--count <NUMBER>': A practice set must have between 1 and 10000 problems.
+        error: invalid value '10001' for '--count <NUMBER>': A practice set must have between 1 and 10000 problems.
+        error: invalid value '99999999999999999999' for '--count <NUMBER>': A practice set must have between 1 and 10000 problems.
+        error: invalid value 'many' for '--count <NUMBER>': A practice set must have between 1 and 10000 problems.
+    "#]].assert_eq(&errors);
 }
 
 #[test]
 fn an_unknown_kind_is_rejected() {
     let errors = rejection_messages("--kinds", &["votes", "vote,", ""]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        error: invalid value 'votes' for '--kinds <KINDS>': Kvorum doesn't have that kind of practice problem. The kinds are vote, append, leader, winners, safe, and possible.
+        error: invalid value 'vote,' for '--kinds <KINDS>': Kvorum doesn't have that kind of practice problem. The kinds are vote, append, leader, winners, safe, and possible.
+        error: invalid value '' for '--kinds <KINDS>': Kvorum doesn't have that kind of practice problem. The kinds are vote, append, leader, winners, safe, and possible.
+    "#]].assert_eq(&errors);
 }
 
 #[test]
 fn an_unknown_generator_version_is_rejected() {
     let errors = rejection_messages("--generator", &["0", "3", "-1", "new"]);
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        error: invalid value '0' for '--generator <VERSION>': Choose a version from 1 to 2.
+        error: invalid value '3' for '--generator <VERSION>': Choose a version from 1 to 2.
+        error: invalid value '-1' for '--generator <VERSION>': Choose a version from 1 to 2.
+        error: invalid value 'new' for '--generator <VERSION>': Choose a version from 1 to 2.
+    "#]].assert_eq(&errors);
 }
 
 #[test]

@@ -228,7 +228,9 @@ fn a_truncated_link_to_a_trace_is_rejected_as_damaged() {
 
     let error = run_with_status(&["replay", &link[..link.len() - 9]], 2);
 
-    expect![""].assert_eq(&error);
+    expect![[r#"
+        error: this link is damaged; part of it is missing or has been changed
+    "#]].assert_eq(&error);
 }
 
 #[test]
@@ -244,6 +246,10 @@ fn a_trace_can_be_exported_in_formats_that_show_one_run() {
 fn a_trace_cannot_be_exported_in_formats_that_compare() {
     let export_error = |format: &str| run_with_status(&["export", format, LEADER_KILLED], 2);
 
-    expect![""].assert_eq(&export_error("states"));
-    expect![""].assert_eq(&export_error("branches"));
+    expect![[r#"
+        error: You can't compare states in a trace because it doesn't record a node's full state.
+    "#]].assert_eq(&export_error("states"));
+    expect![[r#"
+        error: A trace has no branches to compare.
+    "#]].assert_eq(&export_error("branches"));
 }

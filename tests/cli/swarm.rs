@@ -23,7 +23,9 @@ fn a_search_on_real_processes_rejects_the_ask_fault() {
 
     let (_, stderr) = assert_status(binary::output_of(&mut search), 2);
 
-    expect![""].assert_eq(&stderr);
+    expect![[r#"
+        error: The `ask` fault deletes keys, which Maelstrom's protocol doesn't support. Remove it from --faults.
+    "#]].assert_eq(&stderr);
 }
 
 #[test]

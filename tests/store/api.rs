@@ -322,7 +322,9 @@ fn a_null_expected_value_is_rejected_with_a_link_to_the_lock_recipe() {
     let (status, body) = client.fetch_text("POST /set", &request.to_string()).unwrap();
 
     assert_eq!(status, 400);
-    expect![""].assert_eq(&body);
+    expect![[r#"
+        `expected` can't be null. It must be the key's current value, so you can't use it to create a key. Leave it out to write unconditionally. If you need a lock, create its key once beforehand, as shown in docs/clients.md#a-lock
+    "#]].assert_eq(&body);
     client.assert_response("GET /get?key=lock", 404, "Key not found");
 
     // The link points to a heading that exists.

@@ -44,18 +44,28 @@ fn oversized_or_binary_data_in_etcd_is_reported_instead_of_converted() {
 
     // A value that's over Kvorum's size limit can't be read.
     etcd.put(b"long", &vec![b'x'; 70_000]);
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /get?key=long", 422));
+    expect![[r#"
+        this value has 70000 bytes; the limit is 65536; use etcdctl to read it
+    "#]].assert_eq(&fetch_error(&mut client, "GET /get?key=long", 422));
 
     // A binary value doesn't match its lossy conversion to UTF-8, and it can't be read or dumped.
     etcd.put(b"logo", b"\x89PNG");
     let compare_and_swap = "GET /set?key=logo&value=1&expected=%EF%BF%BDPNG";
-    expect![""].assert_eq(&fetch_error(&mut client, compare_and_swap, 409));
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /get?key=logo", 422));
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /dump", 422));
+    expect![[r#"
+        not changed: the key has another value
+    "#]].assert_eq(&fetch_error(&mut client, compare_and_swap, 409));
+    expect![[r#"
+        the value of `logo` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
+    "#]].assert_eq(&fetch_error(&mut client, "GET /get?key=logo", 422));
+    expect![[r#"
+        the value of `logo` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
+    "#]].assert_eq(&fetch_error(&mut client, "GET /dump", 422));
 
     // A binary key breaks only the listings that include it.
     etcd.put(b"z\xff", b"1");
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /keys", 422));
+    expect![[r#"
+        the key `z\xff` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
+    "#]].assert_eq(&fetch_error(&mut client, "GET /keys", 422));
     assert_eq!(client.fetch_json("GET /keys?prefix=l"), json!({ "keys": ["logo", "long"] }));
 }
 
@@ -67,7 +77,9 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
     let write_request = |bytes| format!("GET /set?key=k&value={}", "x".repeat(bytes));
 
     // A request that's too large writes nothing.
-    expect![""].assert_eq(&fetch_error(&mut client, &write_request(30_000), 413));
+    expect![[r#"
+        this request exceeds etcd's size limit (--max-request-bytes), so nothing was changed
+    "#]].assert_eq(&fetch_error(&mut client, &write_request(30_000), 413));
     client.assert_response("GET /get?key=k", 404, "Key not found");
 
     // Once the database is full, even tiny writes fail, but reads still work.
@@ -77,7 +89,9 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
 
     // The health check reports etcd's alarm.
     wait_until("the alarm", || client.fetch_ok("GET /cluster", "").contains("NOSPACE"));
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /health", 503));
+    expect![[r#"
+        etcd has raised the NOSPACE alarm and is rejecting writes. Compact and defragment the database, then run `etcdctl alarm disarm`
+    "#]].assert_eq(&fetch_error(&mut client, "GET /health", 503));
 }
 
 #[test]
@@ -101,7 +115,9 @@ fn a_read_only_server_that_knows_only_a_follower_still_identifies_the_leader() {
     assert_eq!(nodes[leader]["term"], nodes[follower]["term"]);
 
     // The server was started without `--write`, so it can only read.
-    expect![""].assert_eq(&fetch_error(&mut client, "GET /set?key=k&value=2", 403));
+    expect![[r#"
+        Kvorum is in read-only mode; to change this cluster, start Kvorum with `--write`
+    "#]].assert_eq(&fetch_error(&mut client, "GET /set?key=k&value=2", 403));
     assert_eq!(client.fetch_json("GET /get?key=k")["value"], "1");
 }
 
@@ -128,7 +144,9 @@ fn without_a_majority_writes_fail_and_the_missing_members_are_reported() {
     // The health check fails, but only a client that has the token learns why.
     client.assert_response("GET /health", 503, "majority");
     let mut client_without_token = Client::new(server.address);
-    expect![""].assert_eq(&fetch_error(&mut client_without_token, "GET /health", 503));
+    expect![[r#"
+        this server can't serve requests right now
+    "#]].assert_eq(&fetch_error(&mut client_without_token, "GET /health", 503));
 
     // Only stale reads still work.
     client.assert_response("GET /set?key=k&value=2", 503, "nothing was changed");

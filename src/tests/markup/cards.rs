@@ -140,7 +140,7 @@ async fn a_card_shows_its_role_votes_term_and_digest() {
     assert_eq!(card.attribute("data-role"), Some("candidate"));
 
     // The text of adjacent elements runs together.
-    expect![""].assert_eq(&text(card));
+    expect!["n1CandidateKillterm 42 of 52 of 5 votesNo keys yet333#a41f"].assert_eq(&text(card));
 }
 
 #[tokio::test]

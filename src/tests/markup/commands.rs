@@ -130,8 +130,8 @@ fn completions_of_a_partial_console_line_rank_above_answers() {
 
 #[test]
 fn a_misspelled_console_line_gets_a_suggestion() {
-    expect![""].assert_eq(&search_palette("kil n2 n3").unwrap_err());
-    expect![""].assert_eq(&search_palette("netwrk latency 5ms").unwrap_err());
+    expect!["Line 1, column 1: expected a command (see `help` for a list), found `kil`; did you mean `kill n2 n3`?"].assert_eq(&search_palette("kil n2 n3").unwrap_err());
+    expect!["Line 1, column 1: expected a command (see `help` for a list), found `netwrk`; did you mean `network latency 5ms`?"].assert_eq(&search_palette("netwrk latency 5ms").unwrap_err());
 }
 
 fn assert_finds_nothing(query: &str) {

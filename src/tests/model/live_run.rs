@@ -76,7 +76,7 @@ fn after_reconnecting_the_app_shows_the_servers_writes_and_saves_its_offline_act
         // A notice points to the saved run only if there was something to save.
         let notice = world.state.notice().map(|notice| notice.text).unwrap_or_default();
         if acts_meanwhile {
-            expect![""].assert_eq(&notice);
+            expect!["HTTP clients wrote to this cluster while you were disconnected. You can find your previous cluster under “Saved runs”."].assert_eq(&notice);
         } else {
             assert!(!notice.contains("under “Saved runs”"), "{notice}");
         }
@@ -91,7 +91,7 @@ fn opening_a_lesson_saves_the_servers_run_if_it_has_client_writes() {
     world.settle();
 
     assert!(world.state.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
-    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
+    expect!["HTTP clients are now using this cluster. You can find the one they wrote to earlier under “Saved runs”."].assert_eq(&world.state.notice().expect("a notice").text);
 }
 
 #[test]

@@ -218,7 +218,16 @@ fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
         assert_same_cluster(&mut world);
     }
 
-    expect![""].assert_eq(&notices.join("\n"));
+    expect![[r#"
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected.
+        You're working on a copy, so the real store won't be affected."#]].assert_eq(&notices.join("\n"));
 }
 
 #[test]
@@ -293,7 +302,7 @@ fn a_disconnected_app_rejects_a_write_and_catches_up_after_reconnecting() {
     world.toggle_hub();
 
     world.send(Input::Act(action("set order lost")));
-    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
+    expect!["Nothing was changed because the Kvorum server didn't respond."].assert_eq(&world.state.notice().expect("a notice").text);
     assert_eq!(status(&world), StoreStatus::Disconnected);
 
     world.hub = hub;
@@ -334,7 +343,7 @@ fn the_app_reloads_the_run_if_an_action_is_never_acknowledged() {
 
     // Wait until the request times out.
     world.upkeep(31_000.0);
-    expect![""].assert_eq(&world.state.notice().expect("a notice").text);
+    expect!["The Kvorum server didn't respond. Your last action may or may not have taken effect."].assert_eq(&world.state.notice().expect("a notice").text);
 
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
@@ -385,7 +394,10 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
         assert!(world.state.server.shows_store());
     }
 
-    expect![""].assert_eq(&notices.join("\n"));
+    expect![[r#"
+        kill n2: You're working on a copy, and the real store is still offline. To bring it back online, Kvorum can restart n2.
+        pause n2: You're working on a copy, and the real store is still offline. To bring it back online, Kvorum can resume n2.
+        partition n2: You're working on a copy, and the real store is still offline. To bring it back online, Kvorum can heal the network."#]].assert_eq(&notices.join("\n"));
 }
 
 /// Performs the event numbered `choice`, which may switch to a copy or another run.

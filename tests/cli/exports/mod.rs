@@ -113,7 +113,7 @@ fn an_export_that_exceeds_its_size_limit_fails() {
 
 #[test]
 fn the_error_for_an_oversized_export_states_the_limit_in_megabytes() {
-    expect![""].assert_eq(&TooLong(64 * 1024 * 1024).to_string());
+    expect!["this file would be larger than 64 MB; go back to an earlier time and export the run up to that point"].assert_eq(&TooLong(64 * 1024 * 1024).to_string());
 }
 
 #[test]
@@ -149,5 +149,9 @@ fn the_export_command_prints_the_same_files_as_the_library() {
 
     // An unknown format gets a list of the known ones.
     let (_, _, stderr) = run_export("pdf");
-    expect![""].assert_eq(&stderr);
+    expect![[r#"
+        error: invalid value 'pdf' for '<FORMAT>': use one of text, csv, jepsen, shiviz, storyboard, stage, branches, logs, space-time, clients, charts, states, page
+
+        For more information, try '--help'.
+    "#]].assert_eq(&stderr);
 }

@@ -122,7 +122,7 @@ fn a_search_stops_a_hanging_program_and_names_the_time_limit() {
 fn a_search_stops_a_program_that_exhausts_memory_and_names_the_limit() {
     let error = search_error("hoards.js", EXHAUSTS_MEMORY, &[LOW_MEMORY_LIMIT]);
 
-    expect![""].assert_eq(&error);
+    expect!["error: The program was stopped because running it took more than 200 MB of memory. Set KVORUM_MEMORY_MB to change this limit."].assert_eq(&error);
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn an_invalid_limit_is_a_usage_error_rather_than_a_failing_grade() {
 
     let error = last_error_line(&["grade", &answer], &[("KVORUM_MEMORY_MB", "2GB")]);
 
-    expect![""].assert_eq(&error);
+    expect!["error: KVORUM_MEMORY_MB must be a whole number above 0, not `2GB`."].assert_eq(&error);
 }
 
 #[test]

@@ -77,14 +77,27 @@ fn canvas_files_are_listed_under_the_platforms_names() {
 fn the_csv_for_canvas_files_includes_ids_and_late_marks() {
     let (_, csv, _) = grade(&["canvas-flat.zip", "--csv"]);
 
-    expect![""].assert_eq(without_bom(&csv));
+    expect![[r#"
+        from,name,challenge,passed,why,actions,par,hints,seconds,same_as,watched,minutes,email,id,late
+        canvas-flat.zip/okaforada_11_901_answer.txt,okaforada,quiet-election,true,,1,1,0,0.046,,false,,,11,false
+        canvas-flat.zip/lindbo_LATE_12_902_answer.txt,lindbo,quiet-election,true,,1,1,0,0.046,canvas-flat.zip/okaforada_11_901_answer.txt,false,,,12,true
+        canvas-flat.zip/ruizcam_13_903_screen.png,ruizcam,,false,"this file isn't text, so ask for the link",,,,,,false,,,13,false
+    "#]].assert_eq(without_bom(&csv));
 }
 
 #[test]
 fn the_student_table_points_out_late_copied_and_unreadable_canvas_files() {
     let (_, table, _) = grade(&["canvas-flat.zip", "--students"]);
 
-    expect![""].assert_eq(&table);
+    expect![[r#"
+        student    id  passed  hints  not counted  late
+        lindbo     12  1 of 1  0                   yes
+            quiet-election: the same run as canvas-flat.zip/okaforada_11_901_answer.txt
+        okaforada  11  1 of 1  0
+        ruizcam    13  0 of 1  0      1
+            can't be read: canvas-flat.zip/ruizcam_13_903_screen.png: this file isn't text, so ask for the
+            link
+    "#]].assert_eq(&table);
 }
 
 #[test]
@@ -122,7 +135,9 @@ fn a_column_of_upload_urls_gets_a_single_warning() {
     let (status, table, warnings) = grade(&["google-upload.csv"]);
 
     assert_eq!(status, Some(1));
-    expect![""].assert_eq(&warnings);
+    expect![[r#"
+        google-upload.csv: the column “Your answer file” contains file URLs, not submissions; download the files and grade them together with this table
+    "#]].assert_eq(&warnings);
     assert!(!table.contains("nothing was handed in"), "{table}");
 }
 
@@ -214,11 +229,24 @@ fn gradescope_requires_an_assignment() {
 #[test]
 fn an_unreadable_submission_is_reported_in_every_output_format() {
     let (_, csv, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
-    expect![""].assert_eq(without_bom(&csv));
-    expect![""].assert_eq(&warning);
+    expect![[r#"
+        name,passed,minutes,hints,A quiet election,unreadable
+        Cy Cutoff,0,,0,,damaged-link.csv:3: this link is damaged: some of it is missing or was changed
+        Nils Absent,0,,0,,
+        Zoë Müller,1,1,0,passed,
+    "#]].assert_eq(without_bom(&csv));
+    expect![[r#"
+        1 submission from 1 student couldn't be read and earned no points.
+    "#]].assert_eq(&warning);
 
     let (_, table, _) = grade(&["damaged-link.csv", "--students"]);
-    expect![""].assert_eq(&table);
+    expect![[r#"
+        student      passed  hints  minutes  not counted
+        Cy Cutoff    0 of 1  0               1
+            can't be read: damaged-link.csv:3: this link is damaged: some of it is missing or was changed
+        Nils Absent  0 of 1  0
+        Zoë Müller   1 of 1  0      1
+    "#]].assert_eq(&table);
 
     // The first student's link is damaged, whereas the second student submitted nothing.
     let reasons = json_fields(&["damaged-link.csv", "--students"], &["/unreadable/0"]);
@@ -291,5 +319,7 @@ fn a_mistyped_id_that_splits_a_student_in_two_gets_a_warning() {
 
     let (_, _, warning) = grade(&["--students", &file, "ids/roster.csv"]);
 
-    expect![""].assert_eq(&warning);
+    expect![[r#"
+        These names appear both with and without a submission: Ann Lee. If two rows belong to the same student, the ID or email address differs between your files.
+    "#]].assert_eq(&warning);
 }

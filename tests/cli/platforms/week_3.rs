@@ -68,31 +68,51 @@ fn a_copy_is_flagged_even_if_the_copiers_name_contains_the_authors() {
     let report = grade("--students --json moodle-copy.zip");
 
     assert_eq!(report.column("points"), json!([1.75, 1, 1]));
-    expect![""].assert_eq(&report.stderr);
+    expect![[r#"
+        2 practice submissions were flagged and earned no points.
+        To give credit for a flagged submission, add --accept STUDENT or --accept-all.
+    "#]].assert_eq(&report.stderr);
 }
 
 #[test]
 fn a_retake_of_the_same_problems_is_reported() {
     let report = grade("--students --csv first-try.txt second-try.txt");
 
-    expect![""].assert_eq(without_bom(&report.stdout));
-    expect![""].assert_eq(&report.stderr);
+    expect![[r#"
+        name,passed,minutes,hints,A quiet election,Practice: 8 mixed problems,points,remarks
+        Ada Okafor,2,1,0,passed,8 of 8 correct,2,"second-try.txt:2: the first answers differ from those in first-try.txt:2, although the problems are the same"
+    "#]].assert_eq(without_bom(&report.stdout));
+    expect![[r#"
+        Check Ada Okafor's work in second-try.txt:2: the first answers differ from those in first-try.txt:2, although the problems are the same.
+    "#]].assert_eq(&report.stderr);
 }
 
 #[test]
 fn late_work_is_marked_and_keeps_its_points() {
     let csv = grade("--students --csv canvas.zip").stdout;
 
-    expect![""].assert_eq(without_bom(&csv));
+    expect![[r#"
+        name,passed,minutes,hints,A quiet election,Practice: 8 mixed problems,points,email,id,late
+        liben,1,1,0,passed,4 of 8 correct,1.5,,12,true
+        okaforada,2,1,0,passed,6 of 8 correct,1.75,,11,false
+    "#]].assert_eq(without_bom(&csv));
 }
 
 #[test]
 fn points_are_written_with_a_decimal_comma_only_on_request() {
     let default_csv = grade("--students --csv semicolons.csv").stdout;
-    expect![""].assert_eq(without_bom(&default_csv));
+    expect![[r#"
+        name;passed;minutes;hints;A quiet election;Practice: 8 mixed problems;points;email;id
+        Ada Okafor;2;1;0;passed;6 of 8 correct;1.75;ada@example.org;
+        Ben Li;1;1;0;passed;4 of 8 correct;1.5;ben@example.org;
+    "#]].assert_eq(without_bom(&default_csv));
 
     let comma_csv = grade("--students --csv --decimal-comma semicolons.csv").stdout;
-    expect![""].assert_eq(without_bom(&comma_csv));
+    expect![[r#"
+        name;passed;minutes;hints;A quiet election;Practice: 8 mixed problems;points;email;id
+        Ada Okafor;2;1;0;passed;6 of 8 correct;1,75;ada@example.org;
+        Ben Li;1;1;0;passed;4 of 8 correct;1,5;ben@example.org;
+    "#]].assert_eq(without_bom(&comma_csv));
 }
 
 #[test]
@@ -144,13 +164,32 @@ fn a_mistyped_option_is_explained_instead_of_ignored() {
         report.stderr
     };
 
-    expect![""].assert_eq(&error_for("--points 40"));
-    expect![""].assert_eq(&error_for("--points 1,quiet-election=2"));
-    expect![""].assert_eq(&error_for("--points quiet=2"));
-    expect![""].assert_eq(&error_for("--points 40,lots"));
-    expect![""].assert_eq(&error_for("--accept Group"));
-    expect![""].assert_eq(&error_for("--sheet canvas-gradebook.csv --column Section"));
-    expect![""].assert_eq(&error_for("--sheet semicolons.csv"));
+    expect![[r#"
+        error: --points needs exactly one number for each task. The tasks are: quiet-election, practice-1-63-8-523478
+    "#]].assert_eq(&error_for("--points 40"));
+    expect![[r#"
+        error: --points needs exactly one number for each task. The tasks are: quiet-election, practice-1-63-8-523478
+    "#]].assert_eq(&error_for("--points 1,quiet-election=2"));
+    expect![[r#"
+        error: The assignment has no task named `quiet`. The tasks are: quiet-election, practice-1-63-8-523478
+    "#]].assert_eq(&error_for("--points quiet=2"));
+    expect![[r#"
+        error: invalid value 'lots' for '--points <LIST>': Enter a number from 0 to 100000 with at most two decimal places.
+
+        For more information, try '--help'.
+    "#]].assert_eq(&error_for("--points 40,lots"));
+    expect![[r#"
+        error: There's no submission from “Group” that can be accepted. Use --students without --accept to see who was flagged.
+    "#]].assert_eq(&error_for("--accept Group"));
+    expect![[r#"
+        2 practice submissions were flagged and earned no points.
+        To give credit for a flagged submission, add --accept STUDENT or --accept-all.
+        error: The sheet has no grade column named “Section”. Choose one of these with --column:
+          Week 3 (77)
+    "#]].assert_eq(&error_for("--sheet canvas-gradebook.csv --column Section"));
+    expect![[r#"
+        error: semicolons.csv: This isn't a Canvas gradebook or a Moodle grading worksheet. Use the CSV file that you exported, without moving or renaming its columns.
+    "#]].assert_eq(&error_for("--sheet semicolons.csv"));
 }
 
 #[test]

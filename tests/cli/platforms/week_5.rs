@@ -48,17 +48,28 @@ fn the_decimal_comma_option_does_not_apply_to_a_platforms_sheet() {
     assert_eq!(report.column("Status"), ["Submitted for grading"; 2]);
     assert_eq!(report.column("Grade"), ["1.88", "1.63"]);
     assert_eq!(report.column("Maximum grade"), ["2.00"; 2]);
-    expect![""].assert_eq(&report.messages);
+    expect![[r#"
+        --decimal-comma doesn't apply to --sheet, which keeps the platform's own style.
+        Entered 2 grades under “Grade”.
+    "#]].assert_eq(&report.messages);
 }
 
 #[test]
 fn a_regrade_explains_how_to_make_moodle_accept_it() {
     let english = grade("--sheet moodle-regrade.csv moodle.zip");
-    expect![""].assert_eq(&english.messages);
+    expect![[r#"
+        The grade for Inés Åkesson-Dvořák (11) in row 2 was changed from 1.00 to 1.88.
+        Moodle may skip the new grade in row 2 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it.
+        Entered 2 grades under “Grade”.
+    "#]].assert_eq(&english.messages);
 
     // The grades in a German sheet are reported with decimal commas.
     let german = grade("--sheet moodle-regrade-german.csv moodle.zip");
-    expect![""].assert_eq(&german.messages);
+    expect![[r#"
+        The grade for Inés Åkesson-Dvořák (11) in row 2 was changed from 1,00 to 1,88.
+        Moodle may skip the new grade in row 2 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it.
+        Entered 2 grades under “Bewertung”.
+    "#]].assert_eq(&german.messages);
 }
 
 #[test]
@@ -73,7 +84,11 @@ fn a_canvas_groups_grade_goes_to_the_member_whose_id_is_in_the_file_name() {
     let report = grade("--sheet canvas-gradebook.csv --accept-all canvas-groups.zip");
 
     assert_eq!(report.sheet, CANVAS_UPLOAD);
-    expect![""].assert_eq(&report.messages);
+    expect![[r#"
+        projectgroup1 (11) was matched to “Åkesson-Dvořák, Inés” in row 3 by ID, although the names differ. That's normal for a group's work.
+        projectgroup2 (12) was matched to “Sample, Sam” in row 4 by ID, although the names differ. That's normal for a group's work.
+        Entered 2 grades under “Week 5: terms & logs (77)”.
+    "#]].assert_eq(&report.messages);
 }
 
 #[test]
@@ -83,5 +98,8 @@ fn a_moodle_group_does_not_get_the_grade_of_one_with_a_similar_name() {
     assert_eq!(report.column("Group"), ["Team C++", "Team C#"]);
     assert_eq!(report.column("Grade"), ["1.88", ""]);
     assert_eq!(report.column("Maximum grade"), ["2.00"; 2]);
-    expect![""].assert_eq(&report.messages);
+    expect![[r#"
+        No grade was entered for 1 student in the sheet.
+        Entered 1 grade under “Grade”.
+    "#]].assert_eq(&report.messages);
 }

@@ -27,7 +27,7 @@ fn a_syntax_error_prevents_even_the_earlier_lines_from_running() {
 
     let failure = runner.run_script("cluster 3\nkill n1\nkil n2\n").expect_err("`kil` is a typo");
 
-    expect![""].assert_eq(&failure.to_string());
+    expect!["line 3, column 1: expected a command (see `help` for a list), found `kil`; did you mean `kill n2`?"].assert_eq(&failure.to_string());
     assert_eq!(runner.run().cluster().events(), 0);
     assert!(runner.take_story().is_empty());
 }
@@ -66,7 +66,17 @@ fn a_timed_out_wait_for_a_role_reports_the_actual_role() {
         "remove n1\nwait until n1 follows for at most 1s",
     ]);
 
-    expect![""].assert_eq(&failures);
+    expect![[r#"
+        line 6: timed out after waiting 1s of cluster time for the expected state: the leader is n3, not n2
+        line 6: timed out after waiting 1s of cluster time for the expected state: n2 is a follower
+        line 6: timed out after waiting 1s of cluster time for the expected state: n3 is the leader
+        line 6: timed out after waiting 1s of cluster time for the expected state: n3 is the leader
+        line 7: timed out after waiting 1s of cluster time for a leader: there is no leader
+        line 7: timed out after waiting 1s of cluster time for the expected state: n1 is down
+        line 7: timed out after waiting 1s of cluster time for the expected state: n3 is a leader and is paused
+        line 6: timed out after waiting 1s of cluster time for the expected state: there is no node n9
+        line 7: timed out after waiting 1s of cluster time for the expected state: n1 was removed
+    "#]].assert_eq(&failures);
 }
 
 #[test]
@@ -78,7 +88,12 @@ fn a_timed_out_wait_for_progress_reports_what_is_behind() {
         "partition n1 | n2 | n3\nset c d &\nwait idle for at most 1s",
     ]);
 
-    expect![""].assert_eq(&failures);
+    expect![[r#"
+        line 6: timed out after waiting 1s of cluster time for entry 9 to be committed: n1 has only reached index 2 of 9, n2 has only reached index 2 of 9, n3 has only reached index 2 of 9
+        line 6: timed out after waiting 1s of cluster time for the expected state: n3 has only reached index 2 of 9
+        line 8: timed out after waiting 1s of cluster time for all stores to agree: n1 has only reached index 2 of 3
+        line 8: timed out after waiting 1s of cluster time for all requests to finish: a request is still waiting for a response
+    "#]].assert_eq(&failures);
 }
 
 #[test]
@@ -88,7 +103,10 @@ fn a_timed_out_wait_for_members_or_a_term_reports_the_actual_value() {
         "wait until term 5 on n2 for at most 1s",
     ]);
 
-    expect![""].assert_eq(&failures);
+    expect![[r#"
+        line 6: timed out after waiting 1s of cluster time for the expected state: the members according to n3 should be n1 n2, not n1 n2 n3
+        line 6: timed out after waiting 1s of cluster time for the expected state: n2's term should be 5, not 1
+    "#]].assert_eq(&failures);
 }
 
 #[test]
@@ -96,7 +114,9 @@ fn a_failed_expect_agree_groups_the_nodes_by_their_stores() {
     // Only the leader has applied the write by the time it responds.
     let script = "partition n1 | n2 n3\nset c d\nexpect agree on n1 n2 n3";
 
-    expect![""].assert_eq(&failures_with_n3_as_leader(&[script]));
+    expect![[r#"
+        line 8: not as expected: the nodes have 2 different stores: n1 n2 | n3
+    "#]].assert_eq(&failures_with_n3_as_leader(&[script]));
 }
 
 /// Returns a runner whose last line, `kill n1 n2`, failed because n2 was already down.
@@ -109,7 +129,7 @@ fn runner_after_failed_kill() -> (Runner, Failure) {
 #[test]
 fn a_line_with_several_actions_is_atomic() {
     let (runner, failure) = runner_after_failed_kill();
-    expect![""].assert_eq(&failure.to_string());
+    expect!["line 3: n2 is down"].assert_eq(&failure.to_string());
 
     // The line that failed on n2 didn't kill n1 either.
     let is_up = |id| runner.run().cluster().server(NodeId(id)).and_then(Server::node).is_some();
@@ -121,10 +141,10 @@ fn a_selector_that_matches_no_node_is_an_error() {
     let (mut runner, _) = runner_after_failed_kill();
 
     let failure = runner.run_script("kill leader\n").expect_err("there is no leader yet");
-    expect![""].assert_eq(&failure.to_string());
+    expect!["line 1: there is no leader right now, so `leader` doesn't refer to any node"].assert_eq(&failure.to_string());
 
     let failure = runner.run_script("resume all\n").expect_err("no node is paused");
-    expect![""].assert_eq(&failure.to_string());
+    expect!["line 1: there is no node to resume"].assert_eq(&failure.to_string());
 }
 
 fn count_lines_with(output: &[String], phrase: &str) -> usize {

@@ -102,53 +102,87 @@ fn a_file_given_as_the_data_folder_gets_an_example_of_a_folder() {
 fn a_store_operation_typed_as_a_command_gets_the_equivalent_curl_command() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "set a 1"));
-    expect![""].assert_eq(&error_of(&folder, "get a&b"));
-    expect![""].assert_eq(&error_of(&folder, "cas a 1 2"));
+    expect![[r#"
+        error: `set` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://localhost:8080/set?key=a&value=1"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "set a 1"));
+    expect![[r#"
+        error: `get` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://localhost:8080/get?key=a%26b"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "get a&b"));
+    expect![[r#"
+        error: `cas` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://localhost:8080/set?key=a&expected=1&value=2"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "cas a 1 2"));
 }
 
 #[test]
 fn the_suggested_curl_command_uses_the_given_address() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "--port 9000 set a 1"));
-    expect![""].assert_eq(&error_of(&folder, "delete a --port=9000"));
-    expect![""].assert_eq(&error_of(&folder, "--listen 127.0.0.1:9000 get a"));
+    expect![[r#"
+        error: `set` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://localhost:9000/set?key=a&value=1"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "--port 9000 set a 1"));
+    expect![[r#"
+        error: `delete` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://localhost:9000/delete?key=a"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "delete a --port=9000"));
+    expect![[r#"
+        error: `get` isn't a command, because you read and write keys over HTTP. While Kvorum is running, send a request such as `curl "http://127.0.0.1:9000/get?key=a"`. For all the routes, see docs/reference/http.md.
+    "#]].assert_eq(&error_of(&folder, "--listen 127.0.0.1:9000 get a"));
 }
 
 #[test]
 fn a_guessed_command_name_gets_the_real_command() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "backup shop"));
-    expect![""].assert_eq(&error_of(&folder, "restore notes.txt"));
-    expect![""].assert_eq(&error_of(&folder, "serve"));
-    expect![""].assert_eq(&error_of(&folder, "serve --data shop"));
-    expect![""].assert_eq(&error_of(&folder, "--data shop start"));
+    expect![[r#"
+        error: `backup` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load URL FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
+    "#]].assert_eq(&error_of(&folder, "backup shop"));
+    expect![[r#"
+        error: `restore` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load URL FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
+    "#]].assert_eq(&error_of(&folder, "restore notes.txt"));
+    expect![[r#"
+        error: You don't need a command to start the server. Run `kvorum` instead.
+    "#]].assert_eq(&error_of(&folder, "serve"));
+    expect![[r#"
+        error: You don't need a command to start the server. Run `kvorum --data shop` instead.
+    "#]].assert_eq(&error_of(&folder, "serve --data shop"));
+    expect![[r#"
+        error: You don't need a command to start the server. Run `kvorum --data shop` instead.
+    "#]].assert_eq(&error_of(&folder, "--data shop start"));
 }
 
 #[test]
 fn a_path_without_a_command_gets_the_command_that_opens_it() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "s.kvorum"));
-    expect![""].assert_eq(&error_of(&folder, "shop --port 9000"));
+    expect![[r#"
+        error: s.kvorum: this looks like a script, so try `kvorum run s.kvorum` instead. To watch it in the app, run `kvorum open s.kvorum`.
+    "#]].assert_eq(&error_of(&folder, "s.kvorum"));
+    expect![[r#"
+        error: shop is a data folder. To serve it, run `kvorum --port 9000 --data shop`.
+    "#]].assert_eq(&error_of(&folder, "shop --port 9000"));
 }
 
 #[test]
 fn unquoted_logs_get_the_quoted_explain_command() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "explain 1 2 / 1 / 1"));
-    expect![""].assert_eq(&error_of(&folder, "explain --json - / 1"));
+    expect![[r#"
+        error: The logs must be a single quoted argument. Run `kvorum explain '1 2 / 1 / 1'` instead.
+    "#]].assert_eq(&error_of(&folder, "explain 1 2 / 1 / 1"));
+    expect![[r#"
+        error: The logs must be a single quoted argument. Run `kvorum explain '- / 1' --json` instead.
+    "#]].assert_eq(&error_of(&folder, "explain --json - / 1"));
 }
 
 #[test]
 fn an_option_before_its_command_gets_a_correction() {
     let folder = folder_with_user_files();
 
-    expect![""].assert_eq(&error_of(&folder, "--port 9000 open s.kvorum"));
-    expect![""].assert_eq(&error_of(&folder, "--port 9000 dump shop"));
+    expect![[r#"
+        error: Options go after the command. Run `kvorum open --port 9000 s.kvorum` instead.
+    "#]].assert_eq(&error_of(&folder, "--port 9000 open s.kvorum"));
+    expect![[r#"
+        error: Options go after the command. Run `kvorum dump --help` to see which ones it accepts.
+    "#]].assert_eq(&error_of(&folder, "--port 9000 dump shop"));
 }
 
 #[test]

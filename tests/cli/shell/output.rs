@@ -110,7 +110,9 @@ fn dump_warns_when_the_journal_is_missing() {
         Folder::with_files(&[("store/lock", "")]).stdout_and_stderr("dump store", 0);
 
     assert_eq!(dump, "");
-    expect![""].assert_eq(&warning);
+    expect![[r#"
+        warning: store has no run.journal, so the dump is empty. That's normal if the store hasn't had any requests yet. Otherwise, its journal has been moved or deleted.
+    "#]].assert_eq(&warning);
 }
 
 #[test]
@@ -118,10 +120,18 @@ fn output_never_takes_the_place_of_a_journal_or_lock() {
     let folder = Folder::with_files(&[("story", SCRIPT), ("store/lock", "")]);
     let error_for = |arguments: &str| folder.stdout_and_stderr(arguments, 2).1;
 
-    expect![""].assert_eq(&error_for("dump story -o store/lock"));
-    expect![""].assert_eq(&error_for("dump story -o store/run.journal"));
-    expect![""].assert_eq(&error_for("run story --save store/lock"));
-    expect![""].assert_eq(&error_for("run story --save store/run.journal"));
+    expect![[r#"
+        error: store/lock can't be used because it belongs to a store. Choose another file for --output.
+    "#]].assert_eq(&error_for("dump story -o store/lock"));
+    expect![[r#"
+        error: store/run.journal can't be used because it belongs to a store. Choose another file for --output.
+    "#]].assert_eq(&error_for("dump story -o store/run.journal"));
+    expect![[r#"
+        error: store/lock can't be used because it belongs to a store. Choose another file for --save.
+    "#]].assert_eq(&error_for("run story --save store/lock"));
+    expect![[r#"
+        error: store/run.journal can't be used because it belongs to a store. Choose another file for --save.
+    "#]].assert_eq(&error_for("run story --save store/run.journal"));
     assert_eq!(folder.read("store/lock"), "");
     assert!(!folder.0.path().join("store/run.journal").exists());
 

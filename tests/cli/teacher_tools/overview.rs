@@ -136,12 +136,12 @@ fn the_hardest_task_comes_first_with_the_shortest_run_of_its_most_frequent_mista
     let [hardest, easier] = &overview.hurdles[..] else { panic!("{:?}", overview.hurdles) };
     assert_eq!(overview.tasks[hardest.task].id, TWO_BELIEVE);
     assert_eq!((hardest.failed, hardest.missing), (2, 2));
-    expect![""].assert_eq(&hardest.words(5));
+    expect!["Of 5 students: 2 didn't pass, 2 handed nothing in."].assert_eq(&hardest.words(5));
 
     // Bob and Dan made the same mistake, but Dan took fewer actions.
     let example = &rows[hardest.example.unwrap()];
     assert_eq!((&*example.name, example.actions), ("Dan", Some(1)));
-    expect![""].assert_eq(&example.why);
+    expect!["not reached: Two nodes believe that they lead"].assert_eq(&example.why);
     assert_eq!(hardest.mistake, Some((example.why.clone(), 2)));
 
     // Nobody failed the other task, so its example is a passing run.

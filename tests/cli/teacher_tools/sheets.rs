@@ -112,5 +112,5 @@ fn html_in_a_custom_lesson_is_escaped_in_its_answer_key() {
 fn a_lesson_whose_question_has_no_correct_answer_gets_no_worksheet() {
     let error = worksheet_for(&custom_lesson("n3 is down")).unwrap_err();
 
-    expect![""].assert_eq(&error);
+    expect!["no answer to step 2 comes true"].assert_eq(&error);
 }

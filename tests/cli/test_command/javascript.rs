@@ -246,7 +246,19 @@ fn a_flag_that_is_unknown_or_does_not_apply_to_javascript_is_rejected() {
         ],
     );
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        $ kvorum test raft.js --jsno
+        error: Unknown flag `--jsno`. Did you mean `--json`?
+        $ kvorum test raft.js --workload echo
+        error: --workload only applies to programs that run as separate processes.
+        If this is a Node.js program that speaks Maelstrom's protocol, run: kvorum test node raft.js
+        $ kvorum test raft.js --nodes 9
+        error: --nodes below 3 or above 7 only applies to programs that run as separate processes.
+        If this is a Node.js program that speaks Maelstrom's protocol, run: kvorum test node raft.js
+        $ kvorum test raft.js --runs 0
+        error: invalid value '0' for '--runs <COUNT>': 0 is not in 1..=4294967295
+        For more information, try '--help'.
+    "#]].assert_eq(&errors);
 }
 
 #[test]

@@ -417,7 +417,19 @@ fn an_unsupported_workload_or_nemesis_lists_the_choices() {
         ],
     );
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        $ kvorum test --bin node -w kafka --concurrency 2n
+        error: Kvorum doesn't support the kafka workload. Choose one of these: lin-kv, echo, unique-ids, broadcast, g-counter. The following Maelstrom workloads aren't supported: g-set, pn-counter, kafka, txn-list-append, txn-rw-register.
+        $ kvorum test --bin node -w eco
+        error: invalid value 'eco' for '--workload <WORKLOAD>'
+          [possible values: lin-kv, echo, unique-ids, broadcast, g-counter]
+          tip: a similar value exists: 'echo'
+        For more information, try '--help'.
+        $ kvorum test --bin node --nemesis kill
+        error: invalid value 'kill' for '--nemesis <FAULT>'
+          [possible values: partition]
+        For more information, try '--help'.
+    "#]].assert_eq(&errors);
 }
 
 #[test]
@@ -432,7 +444,19 @@ fn an_invalid_number_of_nodes_or_clients_is_explained() {
         ],
     );
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        $ kvorum test --bin node --node-count 26
+        error: invalid value '26' for '--node-count <NODES>': 26 is not in 1..=25
+        For more information, try '--help'.
+        $ kvorum test --bin node --nodes a,b
+        error: invalid value 'a,b' for '--nodes <NODES>': expected a number from 1 to 25, or a list of consecutive node names starting at n1, such as n1,n2,n3
+        For more information, try '--help'.
+        $ kvorum test --bin node --node-count 25 --concurrency 5n
+        error: The lin-kv workload supports at most 100 clients, but you asked for 125. Lower --concurrency.
+        $ kvorum test --bin node --concurrency n
+        error: invalid value 'n' for '--concurrency <COUNT>': expected a number from 1 to 10000, such as 10, or 2n for two clients per node
+        For more information, try '--help'.
+    "#]].assert_eq(&errors);
 }
 
 #[test]
@@ -442,7 +466,14 @@ fn an_invalid_rate_or_availability_shows_the_valid_range() {
         &["test --bin node --rate NaN", "test --bin node --availability 99"],
     );
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        $ kvorum test --bin node --rate NaN
+        error: invalid value 'NaN' for '--rate <RATE>': expected a number from 0.01 to 100000, or 0 to send no requests
+        For more information, try '--help'.
+        $ kvorum test --bin node --availability 99
+        error: invalid value '99' for '--availability <SHARE>': expected a number from 0 to 1, or `total`
+        For more information, try '--help'.
+    "#]].assert_eq(&errors);
 }
 
 #[test]
@@ -452,5 +483,12 @@ fn conflicting_flags_are_rejected() {
         &["test --bin node --nemesis partition --faults kill", "test --bin node --runs 3"],
     );
 
-    expect![""].assert_eq(&errors);
+    expect![[r#"
+        $ kvorum test --bin node --nemesis partition --faults kill
+        error: the argument '--nemesis <FAULT>' cannot be used with '--faults <LIST>'
+        Usage: kvorum test --bin <FILE> --nemesis <FAULT> [TARGET]...
+        For more information, try '--help'.
+        $ kvorum test --bin node --runs 3
+        error: --runs requires simulated time, but --bin requires real time.
+    "#]].assert_eq(&errors);
 }

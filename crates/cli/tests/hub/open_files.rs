@@ -102,7 +102,7 @@ async fn the_host_is_warned_when_the_server_reaches_its_open_file_limit() {
         }
     };
     let warning = timeout(RESPONSE_TIMEOUT, warning).await.unwrap();
-    expect![""].assert_eq(&warning);
+    expect!["Some connections have to wait, because this system lets Kvorum open only 64 files. If people can't join, raise the limit that `ulimit -H -n` shows, and start Kvorum again."].assert_eq(&warning);
 
     // The server recovers once the connections close.
     drop(idle_connections);

@@ -136,6 +136,6 @@ mod tests {
 
         let old_processor = [("ADX", false), ("AES", true), ("AVX2", false)];
         let error = require_cpu_features(&old_processor).unwrap_err().to_string();
-        expect![""].assert_eq(&error);
+        expect!["Kvorum can't use TLS because this processor doesn't support ADX, AVX2. If this is a virtual machine, set its CPU type to match the host. Otherwise, connect over http:// through a local proxy that handles TLS."].assert_eq(&error);
     }
 }

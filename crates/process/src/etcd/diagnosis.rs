@@ -163,7 +163,7 @@ mod tests {
         }
 
         causes.dedup();
-        expect![""].assert_eq(&causes.join("\n"));
+        expect!["etcd 3.5.30 only reports its status to users with the root role. Specify one with --user, or upgrade to a release that accepts any user (3.5.32 or later for 3.5, and 3.6.12 or later for 3.6)"].assert_eq(&causes.join("\n"));
         assert_eq!(logins.load(Ordering::Relaxed), 1);
     }
 }

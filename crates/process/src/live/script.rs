@@ -339,7 +339,7 @@ mod tests {
 
         let both = ["election-safety", "linearizability"];
         let result = run_with_violations(&both, "expect linearizable").await;
-        expect![""].assert_eq(&result.error.unwrap());
+        expect!["not as expected: at 0.000s, the cluster violated linearizability: It broke"].assert_eq(&result.error.unwrap());
     }
 
     #[tokio::test]
@@ -347,10 +347,10 @@ mod tests {
         let script = "wait until violates linearizability for at most 1ms";
 
         let result = run_with_violations(&["election-safety"], script).await;
-        expect![""].assert_eq(&result.error.unwrap());
+        expect!["timed out after waiting 0 s for the expected state: at 0.000s, the cluster violated election-safety: It broke"].assert_eq(&result.error.unwrap());
 
         let result = run_with_violations(&[], script).await;
-        expect![""].assert_eq(&result.error.unwrap());
+        expect!["timed out after waiting 0 s for the expected state: no checked property is violated"].assert_eq(&result.error.unwrap());
 
         // An additional violation doesn't matter if the expected one happened too.
         let result = run_with_violations(&["election-safety", "linearizability"], script).await;
@@ -368,7 +368,7 @@ mod tests {
     async fn a_background_action_that_is_rejected_later_is_printed_and_fails_the_script() {
         let result = run_with_violations(&[], "remove n2 &\nwait 200ms").await;
 
-        expect![""].assert_eq(&result.printed.join("\n"));
+        expect!["`remove n2 &` was rejected: not today"].assert_eq(&result.printed.join("\n"));
         assert_eq!(result.error, Some(format!("line 2: {}", result.printed[0])));
     }
 
@@ -377,6 +377,6 @@ mod tests {
         assert!(parse_script("cluster 3 # any seed", System::Program).is_ok());
 
         let error = parse_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
-        expect![""].assert_eq(&error.to_string());
+        expect!["line 1: a real cluster has no seed because its runs aren't reproducible"].assert_eq(&error.to_string());
     }
 }

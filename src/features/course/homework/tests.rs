@@ -88,6 +88,6 @@ fn the_status_of_a_submitted_set_says_whether_it_passes() {
     let status = |correct, wrong| submission_status(&work(correct, wrong).submissions()[0]);
 
     // Six of the eight answers must be correct.
-    expect![""].assert_eq(&status(6, 2));
-    expect![""].assert_eq(&status(5, 3));
+    expect!["Your best attempt at the practice set is included (8 of 8 answered, 6 correct). This attempt passes."].assert_eq(&status(6, 2));
+    expect!["Your best attempt at the practice set is included (8 of 8 answered, 5 correct). This attempt doesn't pass. To pass, you need at least 75% correct (6 of 8)."].assert_eq(&status(5, 3));
 }

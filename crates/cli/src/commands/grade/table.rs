@@ -325,7 +325,12 @@ mod tests {
 
         let table = submissions_with_notes(&listed_submissions(&rows, &[]));
 
-        expect![""].assert_eq(&table);
+        expect![[r#"
+            submission                   name      id   challenge             result  work
+            …k 3-4711.zip/Alex Kim_101…  Alex Kim  101  one-term-two-leaders  passed  4 actions (par 4), 0.500 s
+            …k 3-4711.zip/Alex Kim_201…  Alex Kim  201  one-term-two-leaders  passed  4 actions (par 4), 0.500 s
+            …ion_file/kvorum-answer.txt  Alex Kim  301  one-term-two-leaders  passed  4 actions (par 4), 0.500 s
+        "#]].assert_eq(&table);
         assert!(table.lines().skip(1).all(|line| columns(line) <= MAX_LINE_WIDTH), "{table}");
     }
 
@@ -336,6 +341,11 @@ mod tests {
 
         let table = students_with_notes(&Gradebook::new(&rows, &[], None, &PointValues::default()));
 
-        expect![""].assert_eq(&table);
+        expect![[r#"
+            student   id   passed  hints
+            Alex Kim  101  1 of 1  0
+            Alex Kim  102  1 of 1  0
+                one-term-two-leaders: the same run as a.txt
+        "#]].assert_eq(&table);
     }
 }

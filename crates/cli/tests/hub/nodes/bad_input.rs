@@ -42,7 +42,12 @@ for _ in range(50): print("[]")"#,
     assert!(responds_to_ping(&nodes, 1).await);
 
     // The blank line is ignored, and reporting stops before the 50 lines at the end.
-    expect![""].assert_eq(&nodes.problems().join("\n"));
+    expect![[r#"
+        n1: line 2 of its output is not a message: `hello  [2J`. Print other text to stderr.
+        n1: line 4 of its output is not a message (key must be a string at column 2): `{'dest': 'n2'}`. A message must be one line of JSON with src, dest, and body fields.
+        n1: line 5 of its output is a message to `n0`, which does not exist. The nodes are n1 to n3. To number them from n0 as Maelstrom does, use --node-count 3.
+        n1: line 6 of its output responds to a client without `in_reply_to`. Set that field to the request's `msg_id`.
+        n1: line 7 of its output is longer than 4 MB. Further problems with this process won't be reported."#]].assert_eq(&nodes.problems().join("\n"));
 }
 
 #[tokio::test]
@@ -131,7 +136,7 @@ async fn start_error(command: &str, timeout_ms: u64) -> String {
 async fn starting_a_missing_program_fails() {
     let error = start_error("no-such-program-here", 60_000).await;
 
-    expect![""].assert_eq(&error);
+    expect!["Can't find the program no-such-program-here."].assert_eq(&error);
 }
 
 #[tokio::test]
@@ -154,7 +159,10 @@ async fn starting_a_file_that_is_not_executable_fails_with_a_hint() {
 async fn starting_a_program_that_exits_at_once_fails_with_its_status_and_output() {
     let error = start_error("sh -c 'echo oh no >&2; exit 3'", 60_000).await;
 
-    expect![""].assert_eq(&error);
+    expect![[r#"
+        None of the nodes running `sh -c 'echo oh no >&2; exit 3'` started successfully.
+          n1 | oh no
+          n1 exited: exit status 3, after printing `oh no`."#]].assert_eq(&error);
 }
 
 #[tokio::test]

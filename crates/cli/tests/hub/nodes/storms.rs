@@ -503,25 +503,39 @@ fn a_storm_with_invalid_arguments_exits_with_2() {
 fn a_storm_rejects_unknown_and_unsupported_faults() {
     let echo = example_program("python3", "echo.py").to_string();
 
-    expect![""].assert_eq(&storm_error(&["--on", &echo, "--faults", "kil"]));
-    expect![""].assert_eq(&storm_error(&["--on", &echo, "--faults", "tear"]));
-    expect![""].assert_eq(&storm_error(&["--on", "etcd", "--faults", "wipe"]));
+    expect![[r#"
+        error: invalid value 'kil' for '--faults <LIST>': `kil` is not a fault. Choose from kill, tear, pause, timeout, partition, cut, fsync, cpu, clock, membership, transfer, snapshot, leader, disk, ask, demote, drop, delay, duplicate, wipe, separated by commas. To exclude a fault, prefix it with `no-`, as in `no-kill`. To turn off all faults, use `none`
+
+        For more information, try '--help'.
+    "#]].assert_eq(&storm_error(&["--on", &echo, "--faults", "kil"]));
+    expect![[r#"
+        error: A fault-injection run in real time doesn't support the `tear` fault. It supports kill, pause, partition, cut, drop, delay, duplicate, wipe.
+    "#]].assert_eq(&storm_error(&["--on", &echo, "--faults", "tear"]));
+    expect![[r#"
+        error: A fault-injection run on etcd doesn't support the `wipe` fault. It supports kill, pause, partition, cut, drop, delay.
+    "#]].assert_eq(&storm_error(&["--on", "etcd", "--faults", "wipe"]));
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_storm_on_etcd_supports_only_the_lin_kv_workload() {
-    expect![""].assert_eq(&storm_error(&["--on", "etcd", "--workload", "echo"]));
+    expect![[r#"
+        error: Only the lin-kv workload can run on etcd.
+    "#]].assert_eq(&storm_error(&["--on", "etcd", "--workload", "echo"]));
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_storm_on_the_built_in_raft_suggests_swarm() {
-    expect![""].assert_eq(&storm_error(&["--on", "kvorum"]));
+    expect![[r#"
+        error: --storm requires real processes. Specify what to run, such as --on etcd or --on "python3 raft.py". To inject faults in simulated time, use `kvorum swarm`.
+    "#]].assert_eq(&storm_error(&["--on", "kvorum"]));
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_storm_on_a_missing_program_is_rejected() {
-    expect![""].assert_eq(&storm_error(&["--on", "no-such-program"]));
+    expect![[r#"
+        error: Can't find the program no-such-program.
+    "#]].assert_eq(&storm_error(&["--on", "no-such-program"]));
 }

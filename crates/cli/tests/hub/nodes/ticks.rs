@@ -273,9 +273,19 @@ fn store_that_runs_on_write(line: &str) -> Workspace {
 fn malformed_output_is_reported_with_its_node_and_line() {
     let error_for = |code| store_that_runs_on_write(code).run_script(WRITE_SCRIPT, ERROR);
 
-    expect![""].assert_eq(&error_for("print('hello')"));
-    expect![""].assert_eq(&error_for("print('x' * 6_000_000)"));
-    expect![""].assert_eq(&error_for("send('c0', type='done', next_tick=-1)"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output is not a message: `hello`. Print other text to stderr.
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("print('hello')"));
+    expect![[r#"
+        error: story.kvorum: n1: before line 3 of its output, it wrote more than 5 MB in one step.
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("print('x' * 6_000_000)"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output can't be parsed (invalid value: integer `-1`, expected u64).
+          output: {"src": "n1", "dest": "c0", "body": {"type": "done", "next_tick": -1}}
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("send('c0', type='done', next_tick=-1)"));
 }
 
 #[test]
@@ -284,13 +294,29 @@ fn a_message_that_violates_the_protocol_is_reported_with_its_node_and_line() {
     let error_for = |code| store_that_runs_on_write(code).run_script(WRITE_SCRIPT, ERROR);
 
     // Services aren't available in simulated time.
-    expect![""].assert_eq(&error_for("send('lin-kv', type='read')"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output is addressed to a service, but services aren't available in simulated time.
+          output: {"src": "n1", "dest": "lin-kv", "body": {"type": "read"}}
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("send('lin-kv', type='read')"));
     // The client c9 never sent a request.
-    expect![""].assert_eq(&error_for("send('c9', type='write_ok', in_reply_to=1)"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output has no `in_reply_to` that matches a `msg_id` from this client.
+          output: {"src": "n1", "dest": "c9", "body": {"type": "write_ok", "in_reply_to": 1}}
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("send('c9', type='write_ok', in_reply_to=1)"));
     // The request was a write.
-    expect![""].assert_eq(&error_for("answer = {'type': 'read_ok'}"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output is not a valid response to `set a 1`.
+          output: {"src": "n1", "dest": "c1", "body": {"in_reply_to": 1, "type": "read_ok"}}
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("answer = {'type': 'read_ok'}"));
     // The log never had two entries to keep.
-    expect![""].assert_eq(&error_for("send('c0', type='done', log=[], log_kept=2)"));
+    expect![[r#"
+        error: story.kvorum: n1: line 3 of its output sets `log_kept` to 2, but the log reported since `init` has 0 entries.
+          output: {"src": "n1", "dest": "c0", "body": {"type": "done", "log": [], "log_kept": 2}}
+          input:  {"id":2,"src":"c1","dest":"n1","now":10,"body":{"type":"write","key":"a","value":1,"msg_id":1}}
+    "#]].assert_eq(&error_for("send('c0', type='done', log=[], log_kept=2)"));
 }
 
 #[test]
@@ -316,7 +342,9 @@ fn a_program_that_exits_during_startup_is_reported_with_its_stderr() {
 fn delete_is_rejected_because_the_protocol_lacks_it() {
     let output = Workspace::new(example_store()).run_script("delete a", ERROR);
 
-    expect![""].assert_eq(&output);
+    expect![[r#"
+        error: story.kvorum: n1: can't send `delete a` because Maelstrom's protocol has no delete operation.
+    "#]].assert_eq(&output);
 }
 
 #[test]
@@ -372,6 +400,10 @@ fn a_nondeterministic_program_is_reported() {
 fn a_script_cannot_replace_the_processes_with_javascript() {
     let error_for = |script| Workspace::new(example_store()).run_script(script, ERROR);
 
-    expect![""].assert_eq(&error_for("cluster 1 seed 1\nprogram example paxos\nwait 1s"));
-    expect![""].assert_eq(&error_for("cluster 1 seed 1\nprogram leader example paxos\nwait 1s"));
+    expect![[r#"
+        error: story.kvorum: The `program` command cannot be used with `--on`. Remove it from the script, or leave out `--on`.
+    "#]].assert_eq(&error_for("cluster 1 seed 1\nprogram example paxos\nwait 1s"));
+    expect![[r#"
+        error: story.kvorum: The `program` command cannot be used with `--on`. Remove it from the script, or leave out `--on`.
+    "#]].assert_eq(&error_for("cluster 1 seed 1\nprogram leader example paxos\nwait 1s"));
 }

@@ -174,7 +174,15 @@ fn commands_for_the_built_in_raft_are_rejected_if_every_node_runs_a_program() {
         rejections.push(format!("{line}: {}\n", result.unwrap_err()));
     }
 
-    expect![""].assert_eq(&rejections.concat());
+    expect![[r#"
+        add n4: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        remove n1: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        demote n1: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        transfer n2: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        snapshot n2: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        rule step-down off: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+        timing heartbeat 20ms: this only works with Kvorum's built-in Raft, but the nodes are running a custom program
+    "#]].assert_eq(&rejections.concat());
 }
 
 #[test]

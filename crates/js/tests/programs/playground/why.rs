@@ -167,11 +167,38 @@ fn causes_are_traced_between_a_program_leader_and_built_in_followers() {
 
     // n2's key goes back to the client's request.
     let key = explain_without_line_numbers(&mut playground, Question::Key(2, "a".to_string()));
-    expect![""].assert_eq(&key);
+    expect![[r#"
+        0 The action `timeout n1` takes effect. []
+        1 n1 handles its `election` timer and updates `currentTerm, votedFor, state, votes`. [0]
+        2 n1 starts an election for term 1. [1]
+        3 n2 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1). [2]
+        4 n2 has saved term 1 and its vote for n1 to disk. [3]
+        5 n1 receives `RequestVoteResponse` from n2 and updates `state, leader, votes, nextIndex, matchIndex`. [4]
+        6 n1 becomes leader of term 1. [5]
+        7 You sent `set a b` to n1. []
+        8 n1 receives `set a b` and updates `log`. [7]
+        9 n1 appends entry 1 to its log. [8]
+        10 n1 sends entry 1 to n2 (§5.3). [6]
+        11 n2 appends entry 1 from n1 (§5.3). [9, 10]
+        12 n2's log is now on disk up to entry 1. [11]
+        13 n1 learns that n2's log matches its own up to entry 1 (§5.3). [12]
+        14 n1 receives `AppendEntriesResponse` from n2 and updates `commitIndex, lastApplied, store, answers, nextIndex, matchIndex`. [12]
+        15 n1 considers entry 1 committed. [9, 13, 14]
+        16 n2 learns that entry 1 is committed (§5.3). [15]
+        17 n2 applies entry 1, `set a b`. [11, 16]
+    "#]].assert_eq(&key);
 
     // n1's role goes back to its timeout and the votes for it.
     let role = explain_without_line_numbers(&mut playground, Question::Role(1));
-    expect![""].assert_eq(&role);
+    expect![[r#"
+        0 The action `timeout n1` takes effect. []
+        1 n1 handles its `election` timer and updates `currentTerm, votedFor, state, votes`. [0]
+        2 n1 starts an election for term 1. [1]
+        3 n2 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1). [2]
+        4 n2 has saved term 1 and its vote for n1 to disk. [3]
+        5 n1 receives `RequestVoteResponse` from n2 and updates `state, leader, votes, nextIndex, matchIndex`. [4]
+        6 n1 becomes leader of term 1. [5]
+    "#]].assert_eq(&role);
 }
 
 #[test]
@@ -180,11 +207,40 @@ fn causes_are_traced_between_a_built_in_leader_and_a_program_follower() {
 
     // n1's key goes back to the client's request.
     let key = explain_without_line_numbers(&mut playground, Question::Key(1, "a".to_string()));
-    expect![""].assert_eq(&key);
+    expect![[r#"
+        0 The action `timeout n2` takes effect. []
+        1 n2's election timer expires after 0 ms, so it starts a pre-vote for term 1 (thesis §9.6). [0]
+        2 n2 wins the pre-vote and starts an election for term 1 (§5.2). [1]
+        3 n2 has saved term 1 and its vote for itself to disk. [2]
+        4 n2 counts its own vote and now has 1 of the 2 votes it needs (§5.2). [3]
+        5 n1 receives `RequestVote` from n2 and updates `currentTerm, votedFor`. [3]
+        6 n1 votes for n2 in term 1. [5]
+        7 n2 counts n1's vote and now has 2 of the 2 votes it needs (§5.2). [6]
+        8 n2 becomes leader of term 1 with 2 of 3 votes (§5.2). [4, 7]
+        9 You sent `set a b` to n2. []
+        10 n2 appends entry 2 and sends it to its followers (§5.3). [9]
+        11 n2's log is now on disk up to entry 2. [10]
+        12 n1 receives `AppendEntries` from n2 and updates `log`. []
+        13 n1 appends entry 2 to its log. [10, 12]
+        14 n2 learns that n1's log matches its own up to entry 2 (§5.3). [13]
+        15 Entry 2 is committed because it's on 2 of 3 disks and is from n2's own term (§5.4.2). [11, 14]
+        16 n1 receives `AppendEntries` from n2 and updates `commitIndex, lastApplied, store, answers`. [8]
+        17 n1 considers entry 2 committed. [13, 15, 16]
+    "#]].assert_eq(&key);
 
     // n2's role goes back to its timeout and the votes for it.
     let role = explain_without_line_numbers(&mut playground, Question::Role(2));
-    expect![""].assert_eq(&role);
+    expect![[r#"
+        0 The action `timeout n2` takes effect. []
+        1 n2's election timer expires after 0 ms, so it starts a pre-vote for term 1 (thesis §9.6). [0]
+        2 n2 wins the pre-vote and starts an election for term 1 (§5.2). [1]
+        3 n2 has saved term 1 and its vote for itself to disk. [2]
+        4 n2 counts its own vote and now has 1 of the 2 votes it needs (§5.2). [3]
+        5 n1 receives `RequestVote` from n2 and updates `currentTerm, votedFor`. [3]
+        6 n1 votes for n2 in term 1. [5]
+        7 n2 counts n1's vote and now has 2 of the 2 votes it needs (§5.2). [6]
+        8 n2 becomes leader of term 1 with 2 of 3 votes (§5.2). [4, 7]
+    "#]].assert_eq(&role);
 }
 
 #[test]
@@ -198,5 +254,19 @@ fn a_lost_write_is_traced_back_to_its_acknowledgment_and_the_entry_that_replaced
     let mut playground = after_script(&hasty, script);
 
     let question = Question::Broken("acknowledged-writes");
-    expect![""].assert_eq(&explain_without_line_numbers(&mut playground, question));
+    expect![[r#"
+        0 You sent `set a b` to n1. []
+        1 n1 receives `set a b` and updates `log`. [0]
+        2 n1 appends entry 1 to its log. [1]
+        3 n1 responds to `set a b`: success. [0, 2]
+        4 Saved: `a = b`. [3]
+        5 You sent `set c d` to n2. []
+        6 n2 receives `set c d` and updates `log`. [5]
+        7 n2 appends entry 1 to its log. [6]
+        8 n3 receives `AppendEntries` from n2 and updates `log`. [7]
+        9 n3 appends entry 1 to its log. [7, 8]
+        10 n2 receives `AppendEntriesResponse` from n3 and updates `commitIndex, lastApplied, store, answers, nextIndex, matchIndex`. [9]
+        11 n2 considers entry 1 committed. [7, 10]
+        12 A property was violated. acknowledged-writes: request 1 from you was acknowledged as entry 1, but n2 has a different entry at that index. [4, 7, 11]
+    "#]].assert_eq(&explain_without_line_numbers(&mut playground, question));
 }

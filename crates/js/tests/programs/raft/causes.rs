@@ -60,7 +60,7 @@ fn a_missing_previous_term_check_is_found_despite_no_op_entries() {
     let edit = (" || this.log[msg.prevIndex].term !== msg.prevTerm", "");
     let (step, why) = explain_bug_in("big-switch", edit);
 
-    expect![""].assert_eq(&step.what);
+    expect!["accepts entries that follow entry 52, even though its own entry 52 is not the leader's"].assert_eq(&step.what);
     assert!(cause_lines(&why).contains(&124), "{why:?}");
 }
 
@@ -69,7 +69,7 @@ fn accepting_entries_from_an_old_term_is_traced_to_the_term_check() {
     let edit = ("if (m.epoch < epoch) return", "if (m.epoch < -epoch) return");
     let (step, why) = explain_bug_in("handler-table", edit);
 
-    expect![""].assert_eq(&step.what);
+    expect!["accepts a message from term 1, which is over"].assert_eq(&step.what);
     assert!(cause_lines(&why).contains(&137), "{why:?}");
 }
 
@@ -78,7 +78,7 @@ fn a_wrong_answer_is_traced_to_the_line_that_applied_an_entry() {
     let (_, why) =
         explain_bug_in("big-switch", ("before === command.from", "before !== command.from"));
 
-    expect![""].assert_eq(background(&why));
+    expect![[r#"n3 responded with "v2", but according to its own log, the value is null. It's as if entry 2 (`cas k1 v1 v2`), which should have changed nothing, had taken effect"#]].assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 185, "{why:?}");
 }
 
@@ -101,7 +101,7 @@ fn a_match_index_of_an_earlier_term_is_traced_to_the_election() {
     let (_, why) =
         search_and_explain(&edited(RAFT, &[("matchIndex[peer] = 0", "matchIndex[peer] ??= 0")]));
 
-    expect![""].assert_eq(background(&why));
+    expect!["n3 became the leader at 0.106s with `matchIndex.n1` set to 2, left over from an earlier term"].assert_eq(background(&why));
     assert!(why.causes[0].text.contains("??= 0"), "{why:?}");
 }
 
@@ -112,7 +112,7 @@ fn an_unrestored_vote_is_blamed_on_the_start_handler() {
     let program = edited(raft_named("ticking-class"), &[hidden, ("saved !== null", "saved === 0")]);
     let (step, why) = search_and_explain(&program);
 
-    expect![""].assert_eq(&step.what);
+    expect!["saves its vote for n3 in term 1 but doesn't restore it after a restart, so it could vote for a second candidate"].assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 43, "the line of the wrong step: {why:?}");
     assert_eq!(why.causes[0].line, 44, "the line of the first cause: {why:?}");
 }
@@ -129,7 +129,7 @@ fn a_commit_of_an_unsaved_entry_is_traced_to_its_append() {
     let edit = ("action });\n      this.writeToDisk(node);", "action });\n");
     let (_, why) = explain_bug_in("ticking-class", edit);
 
-    expect![""].assert_eq(background(&why));
+    expect!["n1 appended entry 2 at 0.020s but hasn't saved it"].assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 77, "{why:?}");
 }
 
@@ -140,7 +140,7 @@ fn leftover_votes_are_traced_to_the_start_of_the_election() {
     let edits = [("this.votes = new Set([node.id]);", ""), counts_itself];
     let (_, why) = search_and_explain(&edited(raft_named("big-switch"), &edits));
 
-    expect![""].assert_eq(background(&why));
+    expect!["n4 started this election at 0.048s without resetting `votes`"].assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 58, "{why:?}");
 }
 
@@ -158,7 +158,7 @@ fn a_tally_that_is_added_to_instead_of_reset_is_named() {
 fn a_second_vote_of_a_candidate_is_traced_to_its_request_for_votes() {
     let (_, why) = explain_bug_in("handler-table", ("disk.choice = node.id;", ""));
 
-    expect![""].assert_eq(background(&why));
+    expect!["n1 asked for votes at 0.000s, which counts as a vote for itself"].assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 44, "{why:?}");
 }
 
@@ -202,7 +202,7 @@ fn a_follower_that_appends_a_request_is_traced_to_the_test_of_its_role() {
     ];
     let (step, why) = search_and_explain(&edited(raft_named("big-switch"), &missing_return));
 
-    expect![""].assert_eq(&step.what);
+    expect!["appends a client's request as entry 2 even though it isn't the leader"].assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 171, "the line of the wrong step: {why:?}");
     assert_eq!(why.causes[0].line, 166, "the line of the first cause: {why:?}");
 }
@@ -211,7 +211,7 @@ fn a_follower_that_appends_a_request_is_traced_to_the_test_of_its_role() {
 fn counting_a_denied_vote_is_traced_to_the_tally_condition() {
     let (step, why) = explain_bug_in("handler-table", ("m.yes && ", ""));
 
-    expect![""].assert_eq(&step.what);
+    expect!["becomes leader of term 1 with 2 of 5 votes, which is not a majority; n3 has refused its vote"].assert_eq(&step.what);
     assert_eq!(why.causes[0].line, 128, "{why:?}");
 }
 
@@ -224,7 +224,7 @@ fn a_failure_to_step_down_is_traced_to_the_role_check_after_the_term_change() {
     );
     let (step, why) = explain_bug_in("ticking-class", edit);
 
-    expect![""].assert_eq(&step.what);
+    expect!["learns about term 2 but does not become a follower"].assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 104, "the line of the wrong step: {why:?}");
     assert_eq!(why.causes[0].line, 105, "the line of the first cause: {why:?}");
 }
@@ -233,5 +233,5 @@ fn a_failure_to_step_down_is_traced_to_the_role_check_after_the_term_change() {
 fn a_request_that_is_in_the_log_twice_is_traced_to_its_second_execution() {
     let (_, why) = explain_bug_in("handler-table", (" || app.outcomes.has(rid)", ""));
 
-    expect![""].assert_eq(background(&why));
+    expect![[r#"n3 responded with "v2", but according to its own log, the value is "v3". It's as if entry 4 (`cas k1 v3 v2`), which repeats an earlier request, had taken effect again"#]].assert_eq(background(&why));
 }

@@ -210,7 +210,7 @@ fn a_forbidden_step_is_shown_although_no_property_has_broken() {
     let playground = open_in_playground(&grade(stage, &program, FEW_TRIALS).failed.unwrap());
 
     assert_eq!(playground.wrong_step(), None);
-    expect![""].assert_eq(&playground.forbidden_step().unwrap().what);
+    expect!["accepts a message from term 1, which is over"].assert_eq(&playground.forbidden_step().unwrap().what);
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn an_infinite_loop_fails_at_its_line() {
 
     let failure = grade(&EXERCISES[0], program, TRIALS_PER_EXERCISE).failed.unwrap();
 
-    expect![""].assert_eq(&failure.to_string());
+    expect!["line 3: n1 can't go on: a function reached the limit of 100,000 loop iterations in one step"].assert_eq(&failure.to_string());
 }
 
 #[test]
@@ -245,7 +245,7 @@ fn a_program_with_too_many_timer_events_fails() {
 
     let failure = grade(&EXERCISES[0], program, TRIALS_PER_EXERCISE).failed.unwrap();
 
-    expect![""].assert_eq(&failure.why);
+    expect!["the nodes use far more messages or timers than they need"].assert_eq(&failure.why);
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn a_program_with_a_syntax_error_fails() {
 
     let failure = grade(&EXERCISES[0], program, TRIALS_PER_EXERCISE).failed.unwrap();
 
-    expect![""].assert_eq(&failure.why);
+    expect!["the program can't run: this `{` is never closed"].assert_eq(&failure.why);
 }
 
 #[test]

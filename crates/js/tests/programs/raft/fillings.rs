@@ -145,8 +145,8 @@ fn first_edition_submissions_keep_their_verdicts_and_changed_line_counts() {
     assert_eq!([EXERCISES[5].lines_changed(repair), EXERCISES[6].lines_changed(commit)], [5, 4]);
 
     // Each submission has one bug...
-    expect![""].assert_eq(&grading_failure(6, repair).unwrap());
-    expect![""].assert_eq(&grading_failure(7, commit).unwrap());
+    expect!["line 183: n1 replaces an entry that conflicts with the leader's log but keeps entry 3, which comes after it"].assert_eq(&grading_failure(6, repair).unwrap());
+    expect!["the leader doesn't respond to a request, even though a majority is connected (n2 is the leader but doesn't commit entry 2, even though 3 of 4 nodes have it, including n2)"].assert_eq(&grading_failure(7, commit).unwrap());
 
     // ...and passes once it's fixed.
     let cut = ("this.log[index - 1] = entries[i]; continue;", "this.log.length = index - 1;");

@@ -76,5 +76,5 @@ fn denying_every_vote_is_reported_as_a_failed_election() {
     let (_, mutant) = gap_mutants(stage).into_iter().find(rejects_equal_logs).unwrap();
     let failure = grade(stage, &mutant).unwrap().to_string();
 
-    expect![""].assert_eq(&failure);
+    expect!["a connected majority fails to elect a leader within two seconds (n1 doesn't vote for n2 in term 23, even though it hasn't voted yet and n2's log is at least as up to date as its own)"].assert_eq(&failure);
 }

@@ -56,8 +56,8 @@ fn other_protocols_are_not_taken_for_raft() {
 
 #[test]
 fn only_a_role_is_detected_in_paxos_and_primary_backup() {
-    expect![""].assert_eq(&detected_fields(&Example::program("paxos").unwrap()));
-    expect![""].assert_eq(&detected_fields(&Example::program("primary-backup").unwrap()));
+    expect!["Kvorum uses `state` as the role. It found no term, vote, log, or commit index. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&Example::program("paxos").unwrap()));
+    expect!["Kvorum uses `state` as the role. It found no term, vote, log, or commit index. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&Example::program("primary-backup").unwrap()));
 }
 
 #[test]
@@ -65,9 +65,9 @@ fn raft_fields_overrides_the_detected_fields() {
     let declaring =
         |fields: &str| edited(OWN_NAMES, &[("({\n", &format!("({{ raftFields: {fields},\n"))]);
 
-    expect![""].assert_eq(&detected_fields(&declaring("{ commitIndex: 'applied' }")));
-    expect![""].assert_eq(&detected_fields(&declaring("{ log: null }")));
-    expect![""].assert_eq(&detected_fields(&declaring("{ votedFor: 'typo' }")));
+    expect!["Kvorum uses `persistent.term` as the term, `persistent.vote` as the vote, `role` as the role, `persistent.entries` as the log, and `applied` as the commit index."].assert_eq(&detected_fields(&declaring("{ commitIndex: 'applied' }")));
+    expect!["Kvorum uses `persistent.term` as the term, `persistent.vote` as the vote, and `role` as the role. It found no log or commit index. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&declaring("{ log: null }")));
+    expect!["Kvorum uses `persistent.term` as the term, `role` as the role, `persistent.entries` as the log, and `committed` as the commit index. It found no vote. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&declaring("{ votedFor: 'typo' }")));
     assert_eq!(detected_fields(&declaring("null")), NO_FIELDS_FOUND);
 }
 
@@ -78,7 +78,7 @@ fn a_log_compacted_without_updating_an_offset_is_not_checked() {
     let edits = [("entries: [] }", "entries: [], base: 0 }"), ("  },\n\n  request(", compacts)];
     let fields = detected_fields(&edited(OWN_NAMES, &edits));
 
-    expect![""].assert_eq(&fields);
+    expect!["Kvorum uses `persistent.term` as the term, `persistent.vote` as the vote, and `role` as the role. It can't follow a log whose first entries have been deleted unless the program keeps a count of them in a field."].assert_eq(&fields);
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn the_figure_8_bug_is_found_despite_custom_field_names() {
     let program = edited(OWN_NAMES, &[(" && p.entries[n - 1].t === p.term", "")]);
     let step = (0..8).find_map(|seed| run_seed(&program, seed).wrong_step).unwrap();
 
-    expect![""].assert_eq(&step.what);
+    expect!["commits entry 10 of an earlier term by counting copies, even though a later leader could still overwrite it"].assert_eq(&step.what);
     assert_eq!(first_line(&step), 113);
 }
 
@@ -167,11 +167,11 @@ fn a_missing_save_is_found_when_state_is_saved_as_one_string() {
 
     let unsaved_vote = wrong_step_without_save("this.votedFor = from;\n      this.persist(node);");
 
-    expect![""].assert_eq(&unsaved_vote.what);
+    expect!["sends its vote for n1 in term 1 without saving it first, so a crash would erase the vote"].assert_eq(&unsaved_vote.what);
 
     let unsaved_entry = wrong_step_without_save("if (changed) this.persist(node);");
 
-    expect![""].assert_eq(&unsaved_entry.what);
+    expect!["tells the leader that it has entry 1 without saving it first, so a crash would erase the entry"].assert_eq(&unsaved_entry.what);
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn a_constant_in_a_message_is_not_taken_for_its_term() {
     let unsaved = edited(TICKS_AND_NUMBERS, &[("if (dirty) this.sync(n);", "")]);
     let step = run_program(&unsaved, "wait leader\nset a 1").unwrap().wrong_step().unwrap();
 
-    expect![""].assert_eq(&step.what);
+    expect!["tells the leader that it has entry 1 without saving it first, so a crash would erase the entry"].assert_eq(&step.what);
 }
 
 #[test]
@@ -244,7 +244,11 @@ fn a_numeric_vote_is_detected_next_to_constants_on_disk() {
         reports.push(step.what);
     }
 
-    expect![""].assert_eq(&reports.join("\n"));
+    expect![[r#"
+        Kvorum uses `term` as the term, `vote` as the vote, `status` as the role, `slots` as the log, and `committed` as the commit index.
+        votes for n1 in term 1 but doesn't record the vote in `vote`, so it could vote for a second candidate
+        Kvorum uses `term` as the term, `vote` as the vote, `status` as the role, `slots` as the log, and `committed` as the commit index.
+        votes for n1 in term 1 but doesn't record the vote in `vote`, so it could vote for a second candidate"#]].assert_eq(&reports.join("\n"));
 }
 
 #[test]
@@ -267,5 +271,7 @@ fn a_single_entry_in_a_message_is_checked_like_a_list() {
         reports.push(step.what);
     }
 
-    expect![""].assert_eq(&reports.join("\n"));
+    expect![[r#"
+        tells the leader that it has entry 1 without saving it first, so a crash would erase the entry
+        tells the leader that it has entry 1 without saving it first, so a crash would erase the entry"#]].assert_eq(&reports.join("\n"));
 }

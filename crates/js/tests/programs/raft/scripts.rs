@@ -17,18 +17,18 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
     };
 
     // The expectations above hold, but each of these fails.
-    expect![""].assert_eq(&failure("term 2 on n1"));
-    expect![""].assert_eq(&failure("no vote on n2"));
-    expect![""].assert_eq(&failure("log 1 1 on n3"));
-    expect![""].assert_eq(&failure("commit 2 on n1"));
-    expect![""].assert_eq(&failure("n1 follows"));
+    expect!["line 11: not as expected: n1's term should be 2, not 1"].assert_eq(&failure("term 2 on n1"));
+    expect!["line 11: not as expected: n2 has voted for n1"].assert_eq(&failure("no vote on n2"));
+    expect!["line 11: not as expected: the terms in n3's log should be 1 1, not 1"].assert_eq(&failure("log 1 1 on n3"));
+    expect!["line 11: not as expected: n1's commit index should be 2, not 1"].assert_eq(&failure("commit 2 on n1"));
+    expect!["line 11: not as expected: n1 is a leader"].assert_eq(&failure("n1 follows"));
 }
 
 #[test]
 fn expecting_a_vote_fails_if_the_program_has_no_vote_field() {
     let failure = run_program("({})", "expect no vote on n1").unwrap_err();
 
-    expect![""].assert_eq(&failure);
+    expect!["line 3: not as expected: n1's program doesn't have a `votedFor` field"].assert_eq(&failure);
 }
 
 #[test]
@@ -40,22 +40,22 @@ fn scripts_check_the_memory_of_an_example_program() {
     // The expectations above hold, but these fail.
     let failure = |lines: &str| run_script(&format!("{script}\n{lines}")).unwrap_err();
 
-    expect![""].assert_eq(&failure("expect memory state leader on all"));
-    expect![""].assert_eq(&failure("kill n3\nexpect memory state null on n3"));
+    expect!["line 8: not as expected: state on n2 should be `leader`, not `follower`"].assert_eq(&failure("expect memory state leader on all"));
+    expect!["line 9: not as expected: n3 is down"].assert_eq(&failure("kill n3\nexpect memory state null on n3"));
 }
 
 #[test]
 fn expecting_memory_fails_on_the_built_in_raft() {
     let failure = run_script("cluster 3\nexpect memory state null on n1").unwrap_err();
 
-    expect![""].assert_eq(&failure);
+    expect!["line 2: not as expected: n1 isn't running a custom program"].assert_eq(&failure);
 }
 
 #[test]
 fn a_misspelled_example_name_gets_a_suggestion() {
     let failure = run_script("program example paxso").unwrap_err();
 
-    expect![""].assert_eq(&failure);
+    expect!["line 1, column 17: expected an example such as paxos, found `paxso`; did you mean `program example paxos`?"].assert_eq(&failure);
 }
 
 #[test]
@@ -65,7 +65,20 @@ fn the_narration_of_a_quorum_program_mentions_no_leader() {
     runner.run_script("cluster 3\nprogram example quorum\nset color blue via n2").unwrap();
     let story = runner.take_story().join("\n");
 
-    expect![""].assert_eq(&story);
+    expect![[r#"
+        > cluster 3
+        > program example quorum
+        > set color blue via n2
+        0.000s You sent `set color blue` to n2.
+        0.010s n2 receives `set color blue`.
+        0.010s n2 redirects the client to n1.
+        0.027s You sent `set color blue` to n1 (attempt 2).
+        0.041s n1 receives `set color blue`.
+        0.041s n1, line 117: stores color = blue as version 1
+        0.059s n3, line 117: stores color = blue as version 1
+        0.059s n2, line 117: stores color = blue as version 1
+        0.077s n1 replies to `set color blue`.
+        0.089s Saved: `color = blue`."#]].assert_eq(&story);
     assert!(!story.contains("lead"), "{story}");
 }
 

@@ -27,7 +27,7 @@ fn a_leader_is_blamed_for_sending_the_wrong_entries() {
 
     let step = wrong_step_after(edit, script);
 
-    expect![""].assert_eq(&step.to_string());
+    expect!["n1 sends a message that doesn't match its own log, so n2 ends up with a different entry at index 1 (paper 5.3)"].assert_eq(&step.to_string());
     assert!(step.lines[0].1.starts_with("node.send(peer, {"), "{:?}", step.lines);
 }
 
@@ -37,7 +37,7 @@ fn a_leader_is_blamed_for_overstating_its_commit_index() {
 
     let step = wrong_step_after(edit, MINORITY);
 
-    expect![""].assert_eq(&step.to_string());
+    expect!["n1 sends a commit index higher than its own, so n2 commits entry 1 before a majority has it (paper 5.3)"].assert_eq(&step.to_string());
     assert!(step.lines[0].1.starts_with("node.send(peer, {"), "{:?}", step.lines);
 }
 
@@ -48,7 +48,7 @@ fn a_candidate_is_blamed_for_overstating_its_last_log_term() {
 
     let step = wrong_step_after(edit, &script);
 
-    expect![""].assert_eq(&step.to_string());
+    expect!["n3 wins n2's vote by claiming that its log is more up to date than it really is (paper 5.4.1)"].assert_eq(&step.to_string());
     assert!(step.lines[0].1.starts_with("node.send(peer, {"), "{:?}", step.lines);
 }
 
@@ -62,7 +62,7 @@ fn a_follower_is_blamed_for_acknowledging_unchecked_entries() {
 
     let step = wrong_step_after(edit, &script);
 
-    expect![""].assert_eq(&step.to_string());
+    expect!["n2 acknowledges its whole log after checking only 0 entries, so the leader commits entry 1 without a majority (paper 5.3)"].assert_eq(&step.to_string());
     assert!(
         step.lines[0].1.starts_with("node.send(from, { type: \"AppendEntriesResponse\""),
         "{:?}",

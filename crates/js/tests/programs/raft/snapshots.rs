@@ -143,7 +143,7 @@ fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
     );
 
     assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 158), "{step}");
-    expect![""].assert_eq(&step.what);
+    expect!["deletes entry 11 even though the snapshot ends at entry 10 and matches its log"].assert_eq(&step.what);
     assert!(why.causes[0].line == 156 && !cause_lines(&why).contains(&89), "{why:?}");
 }
 
@@ -152,7 +152,7 @@ fn entries_that_survive_a_conflicting_snapshot_are_found() {
     let (_, step, why) =
         search_for_bug(SNAPSHOTS, &[(" && at(this, index).term === msg.lastIncludedTerm", "")]);
 
-    expect![""].assert_eq(&step.what);
+    expect!["replaces an entry that conflicts with the leader's log but keeps entry 11, which comes after it"].assert_eq(&step.what);
     assert!(cause_lines(&why).contains(&157), "{why:?}");
 }
 
@@ -163,7 +163,7 @@ fn acknowledging_a_snapshot_without_saving_it_is_found() {
         &[("this.restore();\n      this.persist(node);", "this.restore();\n")],
     );
 
-    expect![""].assert_eq(&step.what);
+    expect!["tells the leader that it has entry 10 without saving it first, so a crash would erase the entry"].assert_eq(&step.what);
 }
 
 /// The edit includes the write of 3 in the snapshot while it's still uncommitted.
@@ -185,7 +185,7 @@ fn a_snapshot_of_uncommitted_entries_is_a_wrong_step() {
 fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
     let (_, _, why) = search_for_bug(SNAPSHOTS, &[("{ ...this.snapshot.seen };", "{};")]);
 
-    expect![""].assert_eq(background(&why));
+    expect![[r#"n2 responded with "v2", but according to its own log, the value is "v13". It's as if entry 13 (`set k1 v2`), which repeats an earlier request, had taken effect again; n2 installed a snapshot up to entry 10 at 0.048s"#]].assert_eq(background(&why));
     assert!(cause_lines(&why).contains(&34), "{why:?}");
 }
 
@@ -201,7 +201,7 @@ fn a_snapshot_with_the_wrong_term_causes_a_stall_that_shrinks() {
 
     let step = small.wrong_step.expect("a wrong step");
 
-    expect![""].assert_eq(&step.what);
+    expect!["records term 2 for its snapshot, but the snapshot's last entry (10) is from term 1"].assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 209);
 }
 

@@ -90,7 +90,7 @@ fn a_wrong_match_index_is_traced_to_the_line_that_set_it() {
 
     let why = assert_bug_traced_to(LAB_CLASS, edit, "[from] = this.lastLogIndex()");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n1 set `matchIndex.n3` to 2 at 0.023s, but n3 doesn't have the leader's entry 2"].assert_eq(background(&why));
 }
 
 /// Without a comparator, JavaScript sorts numbers as strings.
@@ -139,7 +139,7 @@ fn a_stale_read_from_a_new_leader_is_explained() {
 
     let why = assert_bug_traced_to(SMALL_BATCHES, edit, "const index = this.volatile.commit");
 
-    expect![""].assert_eq(background(&why));
+    expect!["entry 3 was committed before the read arrived, but n3's commit index is only 0. n3 hasn't yet committed an entry from its own term (2)"].assert_eq(background(&why));
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn a_stale_read_from_a_deposed_leader_is_explained() {
 
     let why = assert_bug_traced_to(READY_LOOP, edit, "read.acks.add(from)");
 
-    expect![""].assert_eq(background(&why));
+    expect!["entry 3 was committed before the read arrived, but n2's commit index is only 1. n2 is responding as the leader of term 1, but n3 took over at 0.033s"].assert_eq(background(&why));
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn a_reply_for_an_overwritten_entry_is_traced_to_the_pending_write() {
 
     let why = assert_bug_traced_to(LOG_MODULE, edit, "this.pending_writes.set(");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n2 responded to request 2 at 0.051s, even though the request's entry had been overwritten"].assert_eq(background(&why));
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
 
     let why = assert_bug_traced_to(READY_LOOP, edit, "prev <= base.index");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n4 hears from leader n1 but is stuck at 0 of the leader's 4 entries"].assert_eq(background(&why));
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn a_candidate_that_omits_its_own_vote_is_found() {
 
     let why = assert_bug_traced_to(LAB_CLASS, edit, buggy);
 
-    expect![""].assert_eq(background(&why));
+    expect!["no node wins an election"].assert_eq(background(&why));
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
         ("<= this.commitIndex) return node.send(from, reply);", "<= this.commitIndex) return;");
     let why = assert_bug_traced_to(LAB_CLASS, edit, "prevLogIndex < this.lastIncludedIndex");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n5 hears from leader n4 but is stuck at 8 of the leader's 13 entries"].assert_eq(background(&why));
     assert_eq!(why.causes.len(), 2, "{why:?}");
 }
 
@@ -293,7 +293,7 @@ fn a_missing_timer_is_traced_to_the_change_of_role() {
 
     let why = assert_bug_traced_to(GO_LAB, edit, "this.role = \"follower\";");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n3 became a follower at 1.023s without setting a timer"].assert_eq(background(&why));
 }
 
 #[test]
@@ -302,7 +302,7 @@ fn an_unset_applied_index_is_traced_to_the_neighboring_assignment() {
 
     let why = assert_bug_traced_to(FUNCTIONS, edit, "s.commit = s.disk.offset;");
 
-    expect![""].assert_eq(background(&why));
+    expect!["n3 restored a snapshot up to entry 16 at 2.495s without updating `applied`"].assert_eq(background(&why));
 }
 
 #[test]
@@ -315,7 +315,7 @@ fn an_unset_snapshot_term_is_traced_to_the_line_that_sets_the_offset() {
         explain_wrong_step(&edited(FUNCTIONS, &[("d.offsetTerm = m.upToTerm;", "")]), &script);
 
     assert_eq!(why.causes[0].text, "d.offset = m.upTo;");
-    expect![""].assert_eq(&why.causes[0].part);
+    expect!["this changed the snapshot's index, but no line changed its term"].assert_eq(&why.causes[0].part);
 }
 
 #[test]
@@ -330,7 +330,7 @@ fn a_next_index_beyond_the_log_is_traced_to_the_followers_hint() {
         &format!("wait 20ms\npartition n1\n{writes}{later}"),
     );
 
-    expect![""].assert_eq(background(&why));
+    expect!["n3 set `progress.n1.next` to 11 at 0.979s, but its log has only 3 entries"].assert_eq(background(&why));
     assert!(why.causes[0].text.contains("retry: top(d) + 1"), "{why:?}");
 }
 
@@ -340,7 +340,7 @@ fn a_leftover_next_index_is_traced_to_the_election() {
     let wrong = format!("if (!(p in this.nextIndex)) {right}");
     let why = assert_bug_traced_to(GO_LAB, (right, &wrong), &wrong);
 
-    expect![""].assert_eq(background(&why));
+    expect!["n5 became the leader at 0.052s with `nextIndex.n1` set to 6, left over from an earlier term"].assert_eq(background(&why));
 }
 
 #[test]
@@ -349,7 +349,7 @@ fn a_stale_read_is_traced_to_acknowledgments_of_an_earlier_term() {
     let edit = ("this.ackedSeq[p] = 0;", buggy);
     let why = assert_bug_traced_to(GO_LAB, edit, buggy);
 
-    expect![""].assert_eq(background(&why));
+    expect!["entry 4 was committed before the read arrived, but n3's commit index is only 2. n3 is responding as the leader of term 5, but n1 took over at 0.106s; n3 became the leader at 0.074s with `ackedSeq.n2` set to 5, left over from an earlier term"].assert_eq(background(&why));
 }
 
 #[test]
@@ -359,7 +359,7 @@ fn committing_the_whole_log_on_restart_is_traced_to_its_line() {
 
     let why = assert_bug_traced_to(FUNCTIONS, edit, buggy);
 
-    expect![""].assert_eq(background(&why));
+    expect!["n3 marked entry 1 as committed at 0.011s, before any leader did"].assert_eq(background(&why));
 }
 
 #[test]
@@ -368,7 +368,7 @@ fn a_reply_to_an_uncommitted_request_is_traced_to_its_line() {
     let wrong = "if (this.waiting[id]) return node.reply(id, this.kv[op.key] ?? null);";
     let why = assert_bug_traced_to(GO_LAB, (right, &format!("{right}\n{wrong}")), wrong);
 
-    expect![""].assert_eq(background(&why));
+    expect!["n2 responded at 1.644s, when entry 4 was not committed"].assert_eq(background(&why));
 }
 
 #[test]
@@ -391,7 +391,7 @@ fn a_restart_that_breaks_a_property_is_traced_to_the_last_save() {
     let script = writes + "wait 20ms\nkill n1\nrestart n1\nwait 1ms";
     let why = explain_wrong_step(&edited(ROLE_TABLES, &[edit]), &script);
 
-    expect![""].assert_eq(background(&why));
+    expect!["n1 restarts with the data that it saved at 0.022s"].assert_eq(background(&why));
     assert!(why.causes[0].text.ends_with("// early"), "{why:?}");
 }
 
@@ -414,7 +414,7 @@ fn a_leader_that_never_commits_is_traced_to_its_calculation() {
 
     let why = assert_bug_traced_to(FUNCTIONS, edit, buggy);
 
-    expect![""].assert_eq(background(&why));
+    expect!["leader n1 receives responses but does not commit entry 1"].assert_eq(background(&why));
 }
 
 #[test]
