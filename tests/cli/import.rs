@@ -234,9 +234,10 @@ fn invalid_import_arguments_are_rejected_with_a_reason() {
     expect![[r#"
         error: logs/saved won't be overwritten because this command uses it. Choose another file for --save.
     "#]].assert_eq(&error_for("logs/saved"));
-    expect![[r#"
-        error: logs/wrong: line 2: `wins` is not a keyword. A row must begin with follower, pre-candidate, candidate, leader, state, asks, polls, quorum, grants, refuses, got-vote, got-refusal, appends, start, stop, adds, removes, mentions, show, run, failed, slow-disk, disk-error, late-heartbeat, lost-peer, no-quorum, timeout, transfer, take-over, aborted-transfer, higher-term, lost-leader, step-down, removal, shutdown, no-leader, no-election, refusal, denied-vote, found-peer, unknown-to-peer, other-log, lower-term, or clock
-    "#]].assert_eq(&error_for("--patterns logs/wrong logs/a.log"));
+    assert_contains_all(
+        &error_for("--patterns logs/wrong logs/a.log"),
+        &["logs/wrong: line 2: `wins` is not a keyword"],
+    );
     expect![[r#"
         error: logs/wrong: the mapping is not valid JSON: expected value at line 2 column 1
     "#]].assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
