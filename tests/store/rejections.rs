@@ -161,11 +161,12 @@ fn without_a_majority_writes_fail_and_the_missing_members_are_reported() {
 
 #[test]
 fn a_write_with_an_unknown_outcome_is_not_retried() {
-    let server = Server::with_backend(Backend::RunningEtcd, 3);
+    let mut server = Server::with_backend(Backend::RunningEtcd, 3);
     let mut client = server.client();
 
     // The write goes to the paused leader, which never responds.
-    server.members[server.leader_index()].process.set_paused(true).unwrap();
+    let leader = server.leader_index();
+    server.members[leader].pause();
     client.assert_response("GET /set?key=k&value=1", 503, "may or may not have happened");
 
     // The key could only exist if Kvorum had sent the write to another member too.

@@ -85,6 +85,18 @@ pub(crate) struct Member {
 }
 
 impl Member {
+    /// Pauses the member, and on Linux waits until it has stopped. The signal alone isn't enough,
+    /// because on a busy machine the process can serve another request before it notices.
+    pub(crate) fn pause(&mut self) {
+        self.process.set_paused(true).unwrap();
+
+        if cfg!(target_os = "linux") {
+            let path = format!("/proc/{}/status", self.process.child_mut().id());
+            let is_stopped = || fs::read_to_string(&path).unwrap().contains("State:\tT");
+            wait_until("the member to stop", is_stopped);
+        }
+    }
+
     /// Starts members named `m1`, `m2`, and so on, and waits until they're healthy.
     pub(crate) fn start_cluster(size: usize, flags: &str) -> Vec<Self> {
         let peers: Vec<_> =
