@@ -163,7 +163,7 @@ async fn an_error_in_a_program_is_reported_on_the_node_that_hit_it() -> Outcome 
                 ("node.send('n1', Array(100).fill('x'.repeat(100000)))", "MB"),
                 (
                     "for (let i = 0; i < 1e6; i++) node.setTimer('t' + i, 5)",
-                    "more than 10000 things",
+                    "more than 10000 effects",
                 ),
                 ("throw new Error('<i>no</i>')", "<i>no</i>"),
                 ("let s = 'x'; for (;;) s += s", "string"),
