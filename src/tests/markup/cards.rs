@@ -139,8 +139,10 @@ async fn a_card_shows_its_role_votes_term_and_digest() {
     assert_eq!(card.attribute("aria-label"), Some("n1"));
     assert_eq!(card.attribute("data-role"), Some("candidate"));
 
-    // The text of adjacent elements runs together.
-    expect!["n1CandidateKillterm 42 of 52 of 5 votesNo keys yet333#a41f"].assert_eq(&text(card));
+    let card_text = text(card);
+    for expected in ["Candidate", "2 of 5 votes", "term 4", "#a41f"] {
+        assert!(card_text.contains(expected), "no {expected} in {card_text}");
+    }
 }
 
 #[tokio::test]

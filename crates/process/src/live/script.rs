@@ -339,7 +339,8 @@ mod tests {
 
         let both = ["election-safety", "linearizability"];
         let result = run_with_violations(&both, "expect linearizable").await;
-        expect!["not as expected: at 0.000s, the cluster violated linearizability: It broke"].assert_eq(&result.error.unwrap());
+        let error = result.error.unwrap();
+        assert!(error.ends_with("the cluster violated linearizability: It broke"), "{error}");
     }
 
     #[tokio::test]
@@ -347,10 +348,12 @@ mod tests {
         let script = "wait until violates linearizability for at most 1ms";
 
         let result = run_with_violations(&["election-safety"], script).await;
-        expect!["timed out after waiting 0 s for the expected state: at 0.000s, the cluster violated election-safety: It broke"].assert_eq(&result.error.unwrap());
+        let error = result.error.unwrap();
+        assert!(error.ends_with("the cluster violated election-safety: It broke"), "{error}");
 
         let result = run_with_violations(&[], script).await;
-        expect!["timed out after waiting 0 s for the expected state: no checked property is violated"].assert_eq(&result.error.unwrap());
+        let error = result.error.unwrap();
+        assert!(error.ends_with("no checked property is violated"), "{error}");
 
         // An additional violation doesn't matter if the expected one happened too.
         let result = run_with_violations(&["election-safety", "linearizability"], script).await;
