@@ -97,20 +97,24 @@ fn an_input_file_without_content_is_rejected() {
     expect![[r#"
         0 passed, 1 failed
         error: comment.kvorum: this script has no commands
-    "#]].assert_eq(&error_of(&["run", "comment.kvorum"]));
+    "#]]
+    .assert_eq(&error_of(&["run", "comment.kvorum"]));
     expect![[r#"
         error: empty.js: this script has no commands
-    "#]].assert_eq(&error_of(&["trace", "empty.js"]));
+    "#]]
+    .assert_eq(&error_of(&["trace", "empty.js"]));
     expect![[r#"
         error: empty.js: this file is empty
-    "#]].assert_eq(&error_of(&["swarm", "--program", "empty.js"]));
+    "#]]
+    .assert_eq(&error_of(&["swarm", "--program", "empty.js"]));
 }
 
 #[test]
 fn invalid_seeds_are_rejected_with_an_example() {
     expect![[r#"
         error: `--seeds` takes a range such as 0..1000, not `many`
-    "#]].assert_eq(&error_of(&["swarm", "--seeds", "many"]));
+    "#]]
+    .assert_eq(&error_of(&["swarm", "--seeds", "many"]));
 }
 
 #[test]
@@ -118,7 +122,8 @@ fn unknown_contradictory_or_unsupported_faults_are_rejected() {
     assert_fails_with(&["swarm", "--faults", "kil"], "`kil` is not a fault");
     expect![[r#"
         error: --faults includes both `kill` and `no-kill`. Remove one of them.
-    "#]].assert_eq(&error_of(&["swarm", "--faults", "kill,no-kill"]));
+    "#]]
+    .assert_eq(&error_of(&["swarm", "--faults", "kill,no-kill"]));
     expect![[r#"
         error: A simulated search doesn't support the `wipe` fault. It supports kill, tear, pause, timeout, partition, cut, fsync, cpu, clock, membership, transfer, snapshot, leader, disk, ask, demote, drop, delay, duplicate.
     "#]].assert_eq(&error_of(&["swarm", "--faults", "wipe"]));

@@ -240,10 +240,12 @@ fn invalid_import_arguments_are_rejected_with_a_reason() {
     );
     expect![[r#"
         error: logs/wrong: the mapping is not valid JSON: expected value at line 2 column 1
-    "#]].assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
+    "#]]
+    .assert_eq(&error_for("--mapping logs/wrong logs/a.log"));
     expect![[r#"
         error: There is no such run: the files contain only one run.
-    "#]].assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
+    "#]]
+    .assert_eq(&error_for("--patterns logs/table logs/a.log --run 2"));
 
     // The rest of this message comes from the operating system.
     assert_contains_all(&error_for("logs/none.log"), &["logs/none.log: can't be read"]);

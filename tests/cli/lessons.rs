@@ -24,7 +24,8 @@ fn a_lesson_without_a_title_fails() {
           FAILED: lesson-title.kvorum: it has no title: a first line such as `# Stale read`
 
         0 passed, 1 failed
-    "#]].assert_eq(&output);
+    "#]]
+    .assert_eq(&output);
 }
 
 #[test]

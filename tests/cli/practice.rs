@@ -101,7 +101,8 @@ fn an_unknown_generator_version_is_rejected() {
         error: invalid value '3' for '--generator <VERSION>': Choose a version from 1 to 2.
         error: invalid value '-1' for '--generator <VERSION>': Choose a version from 1 to 2.
         error: invalid value 'new' for '--generator <VERSION>': Choose a version from 1 to 2.
-    "#]].assert_eq(&errors);
+    "#]]
+    .assert_eq(&errors);
 }
 
 #[test]

@@ -230,7 +230,8 @@ fn a_truncated_link_to_a_trace_is_rejected_as_damaged() {
 
     expect![[r#"
         error: this link is damaged; part of it is missing or has been changed
-    "#]].assert_eq(&error);
+    "#]]
+    .assert_eq(&error);
 }
 
 #[test]
@@ -248,8 +249,10 @@ fn a_trace_cannot_be_exported_in_formats_that_compare() {
 
     expect![[r#"
         error: You can't compare states in a trace because it doesn't record a node's full state.
-    "#]].assert_eq(&export_error("states"));
+    "#]]
+    .assert_eq(&export_error("states"));
     expect![[r#"
         error: A trace has no branches to compare.
-    "#]].assert_eq(&export_error("branches"));
+    "#]]
+    .assert_eq(&export_error("branches"));
 }

@@ -266,7 +266,8 @@ fn an_invalid_logs_command_is_explained_and_keeps_the_current_run() {
     let error = error_of("logs 1 1 / 1 2 2 / 1 3");
     assert!(error.contains("couldn't have been elected"), "{error}");
     expect!["line 1, column 6: n1, entry 1: the blackboard supports terms up to 20. If you meant `5 6 7`, put spaces between the terms"].assert_eq(&error_of("logs 567"));
-    expect!["line 1, column 5: Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`"].assert_eq(&error_of("logs"));
+    expect!["line 1, column 5: Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`"]
+        .assert_eq(&error_of("logs"));
 }
 
 #[test]

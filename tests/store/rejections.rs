@@ -46,26 +46,31 @@ fn oversized_or_binary_data_in_etcd_is_reported_instead_of_converted() {
     etcd.put(b"long", &vec![b'x'; 70_000]);
     expect![[r#"
         this value has 70000 bytes; the limit is 65536; use etcdctl to read it
-    "#]].assert_eq(&fetch_error(&mut client, "GET /get?key=long", 422));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, "GET /get?key=long", 422));
 
     // A binary value doesn't match its lossy conversion to UTF-8, and it can't be read or dumped.
     etcd.put(b"logo", b"\x89PNG");
     let compare_and_swap = "GET /set?key=logo&value=1&expected=%EF%BF%BDPNG";
     expect![[r#"
         not changed: the key has another value
-    "#]].assert_eq(&fetch_error(&mut client, compare_and_swap, 409));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, compare_and_swap, 409));
     expect![[r#"
         the value of `logo` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
-    "#]].assert_eq(&fetch_error(&mut client, "GET /get?key=logo", 422));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, "GET /get?key=logo", 422));
     expect![[r#"
         the value of `logo` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
-    "#]].assert_eq(&fetch_error(&mut client, "GET /dump", 422));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, "GET /dump", 422));
 
     // A binary key breaks only the listings that include it.
     etcd.put(b"z\xff", b"1");
     expect![[r#"
         the key `z\xff` is not UTF-8, and Kvorum only supports text; use etcdctl to read it
-    "#]].assert_eq(&fetch_error(&mut client, "GET /keys", 422));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, "GET /keys", 422));
     assert_eq!(client.fetch_json("GET /keys?prefix=l"), json!({ "keys": ["logo", "long"] }));
 }
 
@@ -79,7 +84,8 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
     // A request that's too large writes nothing.
     expect![[r#"
         this request exceeds etcd's size limit (--max-request-bytes), so nothing was changed
-    "#]].assert_eq(&fetch_error(&mut client, &write_request(30_000), 413));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, &write_request(30_000), 413));
     client.assert_response("GET /get?key=k", 404, "Key not found");
 
     // Once the database is full, even tiny writes fail, but reads still work.
@@ -117,7 +123,8 @@ fn a_read_only_server_that_knows_only_a_follower_still_identifies_the_leader() {
     // The server was started without `--write`, so it can only read.
     expect![[r#"
         Kvorum is in read-only mode; to change this cluster, start Kvorum with `--write`
-    "#]].assert_eq(&fetch_error(&mut client, "GET /set?key=k&value=2", 403));
+    "#]]
+    .assert_eq(&fetch_error(&mut client, "GET /set?key=k&value=2", 403));
     assert_eq!(client.fetch_json("GET /get?key=k")["value"], "1");
 }
 
@@ -146,7 +153,8 @@ fn without_a_majority_writes_fail_and_the_missing_members_are_reported() {
     let mut client_without_token = Client::new(server.address);
     expect![[r#"
         this server can't serve requests right now
-    "#]].assert_eq(&fetch_error(&mut client_without_token, "GET /health", 503));
+    "#]]
+    .assert_eq(&fetch_error(&mut client_without_token, "GET /health", 503));
 
     // Only stale reads still work.
     client.assert_response("GET /set?key=k&value=2", 503, "nothing was changed");

@@ -292,7 +292,8 @@ mod tests {
         assert_eq!(keymap.custom_key(runs), None);
     }
 
-    /// Disables the defaults, then binds Share to "r" (the default for Runs) and Help to its usual "?".
+    /// Disables the defaults, then binds Share to "r" (the default for Runs) and Help to its usual
+    /// "?".
     fn keymap_without_defaults() -> Keymap {
         let mut keymap = Keymap::default();
         assert!(keymap.enable_defaults(false).is_empty());
@@ -343,7 +344,8 @@ mod tests {
 
     #[test]
     fn parsing_skips_invalid_lines() {
-        // A line holds a custom key and its command's default key. "Tab" is reserved, and "s" is taken.
+        // A line holds a custom key and its command's default key. "Tab" is reserved, and "s" is
+        // taken.
         for text in ["", "nonsense", "F9\tnobody\n\n\t\n", "Tab\ts", "s\tr"] {
             assert_eq!(Keymap::parse(text), Keymap::default(), "{text:?}");
         }

@@ -105,7 +105,8 @@ fn a_request_is_rejected_while_the_participant_is_disconnected() {
         Effect::Refused(reason) => Some(reason),
         _ => None,
     });
-    expect!["Your request wasn't sent because you're disconnected from the class."].assert_eq(reason.expect("a rejection"));
+    expect!["Your request wasn't sent because you're disconnected from the class."]
+        .assert_eq(reason.expect("a rejection"));
 }
 
 #[test]

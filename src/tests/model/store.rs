@@ -227,7 +227,8 @@ fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
         You're working on a copy, so the real store won't be affected.
         You're working on a copy, so the real store won't be affected.
         You're working on a copy, so the real store won't be affected.
-        You're working on a copy, so the real store won't be affected."#]].assert_eq(&notices.join("\n"));
+        You're working on a copy, so the real store won't be affected."#]]
+    .assert_eq(&notices.join("\n"));
 }
 
 #[test]
@@ -302,7 +303,8 @@ fn a_disconnected_app_rejects_a_write_and_catches_up_after_reconnecting() {
     world.toggle_hub();
 
     world.send(Input::Act(action("set order lost")));
-    expect!["Nothing was changed because the Kvorum server didn't respond."].assert_eq(&world.state.notice().expect("a notice").text);
+    expect!["Nothing was changed because the Kvorum server didn't respond."]
+        .assert_eq(&world.state.notice().expect("a notice").text);
     assert_eq!(status(&world), StoreStatus::Disconnected);
 
     world.hub = hub;
@@ -343,7 +345,8 @@ fn the_app_reloads_the_run_if_an_action_is_never_acknowledged() {
 
     // Wait until the request times out.
     world.upkeep(31_000.0);
-    expect!["The Kvorum server didn't respond. Your last action may or may not have taken effect."].assert_eq(&world.state.notice().expect("a notice").text);
+    expect!["The Kvorum server didn't respond. Your last action may or may not have taken effect."]
+        .assert_eq(&world.state.notice().expect("a notice").text);
 
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);

@@ -237,7 +237,8 @@ fn an_unreadable_submission_is_reported_in_every_output_format() {
     "#]].assert_eq(without_bom(&csv));
     expect![[r#"
         1 submission from 1 student couldn't be read and earned no points.
-    "#]].assert_eq(&warning);
+    "#]]
+    .assert_eq(&warning);
 
     let (_, table, _) = grade(&["damaged-link.csv", "--students"]);
     expect![[r#"

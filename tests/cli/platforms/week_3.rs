@@ -71,7 +71,8 @@ fn a_copy_is_flagged_even_if_the_copiers_name_contains_the_authors() {
     expect![[r#"
         2 practice submissions were flagged and earned no points.
         To give credit for a flagged submission, add --accept STUDENT or --accept-all.
-    "#]].assert_eq(&report.stderr);
+    "#]]
+    .assert_eq(&report.stderr);
 }
 
 #[test]
@@ -95,7 +96,8 @@ fn late_work_is_marked_and_keeps_its_points() {
         name,passed,minutes,hints,A quiet election,Practice: 8 mixed problems,points,email,id,late
         liben,1,1,0,passed,4 of 8 correct,1.5,,12,true
         okaforada,2,1,0,passed,6 of 8 correct,1.75,,11,false
-    "#]].assert_eq(without_bom(&csv));
+    "#]]
+    .assert_eq(without_bom(&csv));
 }
 
 #[test]
@@ -105,14 +107,16 @@ fn points_are_written_with_a_decimal_comma_only_on_request() {
         name;passed;minutes;hints;A quiet election;Practice: 8 mixed problems;points;email;id
         Ada Okafor;2;1;0;passed;6 of 8 correct;1.75;ada@example.org;
         Ben Li;1;1;0;passed;4 of 8 correct;1.5;ben@example.org;
-    "#]].assert_eq(without_bom(&default_csv));
+    "#]]
+    .assert_eq(without_bom(&default_csv));
 
     let comma_csv = grade("--students --csv --decimal-comma semicolons.csv").stdout;
     expect![[r#"
         name;passed;minutes;hints;A quiet election;Practice: 8 mixed problems;points;email;id
         Ada Okafor;2;1;0;passed;6 of 8 correct;1,75;ada@example.org;
         Ben Li;1;1;0;passed;4 of 8 correct;1,5;ben@example.org;
-    "#]].assert_eq(without_bom(&comma_csv));
+    "#]]
+    .assert_eq(without_bom(&comma_csv));
 }
 
 #[test]
@@ -186,7 +190,8 @@ fn a_mistyped_option_is_explained_instead_of_ignored() {
         To give credit for a flagged submission, add --accept STUDENT or --accept-all.
         error: The sheet has no grade column named “Section”. Choose one of these with --column:
           Week 3 (77)
-    "#]].assert_eq(&error_for("--sheet canvas-gradebook.csv --column Section"));
+    "#]]
+    .assert_eq(&error_for("--sheet canvas-gradebook.csv --column Section"));
     expect![[r#"
         error: semicolons.csv: This isn't a Canvas gradebook or a Moodle grading worksheet. Use the CSV file that you exported, without moving or renaming its columns.
     "#]].assert_eq(&error_for("--sheet semicolons.csv"));

@@ -51,7 +51,8 @@ fn the_decimal_comma_option_does_not_apply_to_a_platforms_sheet() {
     expect![[r#"
         --decimal-comma doesn't apply to --sheet, which keeps the platform's own style.
         Entered 2 grades under “Grade”.
-    "#]].assert_eq(&report.messages);
+    "#]]
+    .assert_eq(&report.messages);
 }
 
 #[test]
@@ -101,5 +102,6 @@ fn a_moodle_group_does_not_get_the_grade_of_one_with_a_similar_name() {
     expect![[r#"
         No grade was entered for 1 student in the sheet.
         Entered 1 grade under “Grade”.
-    "#]].assert_eq(&report.messages);
+    "#]]
+    .assert_eq(&report.messages);
 }

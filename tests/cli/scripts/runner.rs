@@ -116,7 +116,8 @@ fn a_failed_expect_agree_groups_the_nodes_by_their_stores() {
 
     expect![[r#"
         line 8: not as expected: the nodes have 2 different stores: n1 n2 | n3
-    "#]].assert_eq(&failures_with_n3_as_leader(&[script]));
+    "#]]
+    .assert_eq(&failures_with_n3_as_leader(&[script]));
 }
 
 /// Returns a runner whose last line, `kill n1 n2`, failed because n2 was already down.
@@ -141,7 +142,8 @@ fn a_selector_that_matches_no_node_is_an_error() {
     let (mut runner, _) = runner_after_failed_kill();
 
     let failure = runner.run_script("kill leader\n").expect_err("there is no leader yet");
-    expect!["line 1: there is no leader right now, so `leader` doesn't refer to any node"].assert_eq(&failure.to_string());
+    expect!["line 1: there is no leader right now, so `leader` doesn't refer to any node"]
+        .assert_eq(&failure.to_string());
 
     let failure = runner.run_script("resume all\n").expect_err("no node is paused");
     expect!["line 1: there is no node to resume"].assert_eq(&failure.to_string());

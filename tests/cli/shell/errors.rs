@@ -140,13 +140,16 @@ fn a_guessed_command_name_gets_the_real_command() {
     "#]].assert_eq(&error_of(&folder, "restore notes.txt"));
     expect![[r#"
         error: You don't need a command to start the server. Run `kvorum` instead.
-    "#]].assert_eq(&error_of(&folder, "serve"));
+    "#]]
+    .assert_eq(&error_of(&folder, "serve"));
     expect![[r#"
         error: You don't need a command to start the server. Run `kvorum --data shop` instead.
-    "#]].assert_eq(&error_of(&folder, "serve --data shop"));
+    "#]]
+    .assert_eq(&error_of(&folder, "serve --data shop"));
     expect![[r#"
         error: You don't need a command to start the server. Run `kvorum --data shop` instead.
-    "#]].assert_eq(&error_of(&folder, "--data shop start"));
+    "#]]
+    .assert_eq(&error_of(&folder, "--data shop start"));
 }
 
 #[test]
@@ -158,7 +161,8 @@ fn a_path_without_a_command_gets_the_command_that_opens_it() {
     "#]].assert_eq(&error_of(&folder, "s.kvorum"));
     expect![[r#"
         error: shop is a data folder. To serve it, run `kvorum --port 9000 --data shop`.
-    "#]].assert_eq(&error_of(&folder, "shop --port 9000"));
+    "#]]
+    .assert_eq(&error_of(&folder, "shop --port 9000"));
 }
 
 #[test]
@@ -179,10 +183,12 @@ fn an_option_before_its_command_gets_a_correction() {
 
     expect![[r#"
         error: Options go after the command. Run `kvorum open --port 9000 s.kvorum` instead.
-    "#]].assert_eq(&error_of(&folder, "--port 9000 open s.kvorum"));
+    "#]]
+    .assert_eq(&error_of(&folder, "--port 9000 open s.kvorum"));
     expect![[r#"
         error: Options go after the command. Run `kvorum dump --help` to see which ones it accepts.
-    "#]].assert_eq(&error_of(&folder, "--port 9000 dump shop"));
+    "#]]
+    .assert_eq(&error_of(&folder, "--port 9000 dump shop"));
 }
 
 #[test]

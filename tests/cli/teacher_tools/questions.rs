@@ -86,46 +86,58 @@ fn a_malformed_list_of_answers_is_rejected_with_its_line_number() {
     expect!["line 1: this question needs at least two answers, each on a line that starts with “-” or “a)”; if it's a title, start it with “#”"].assert_eq(&parse_error(title_without_answers));
 
     let answers_without_question = "- n1\n- n2";
-    expect!["line 1: this answer appears before the first question"].assert_eq(&parse_error(answers_without_question));
+    expect!["line 1: this answer appears before the first question"]
+        .assert_eq(&parse_error(answers_without_question));
 
     let duplicate_answers = "Who?\n- n1\n- n1";
-    expect!["line 1: this question has an empty or duplicate answer"].assert_eq(&parse_error(duplicate_answers));
+    expect!["line 1: this question has an empty or duplicate answer"]
+        .assert_eq(&parse_error(duplicate_answers));
 }
 
 #[test]
 fn an_ambiguous_or_missing_correct_answer_is_rejected_with_its_line_number() {
     let two_starred = format!("{TWO_QUESTIONS}\nWho?\n* n1\n* n2\n- n3");
-    expect!["line 10: this question has more than one correct answer"].assert_eq(&parse_error(&two_starred));
+    expect!["line 10: this question has more than one correct answer"]
+        .assert_eq(&parse_error(&two_starred));
 
     let star_contradicts_letter = "Who?\n* n1\n- n2\nAnswer: B";
-    expect!["line 1: this question has more than one correct answer"].assert_eq(&parse_error(star_contradicts_letter));
+    expect!["line 1: this question has more than one correct answer"]
+        .assert_eq(&parse_error(star_contradicts_letter));
 
     let unknown_letter = "Who?\n- n1\n- n2\nAnswer: C";
-    expect!["line 1: “C” isn't one of this question's answers"].assert_eq(&parse_error(unknown_letter));
+    expect!["line 1: “C” isn't one of this question's answers"]
+        .assert_eq(&parse_error(unknown_letter));
 
     let explanation_only = "Who?\n- n1\n- n2\nWhy: So.";
-    expect!["line 1: this question has an explanation but no correct answer; mark one with an asterisk"].assert_eq(&parse_error(explanation_only));
+    expect![
+        "line 1: this question has an explanation but no correct answer; mark one with an asterisk"
+    ]
+    .assert_eq(&parse_error(explanation_only));
 }
 
 #[test]
 fn questions_that_exceed_a_size_limit_are_rejected() {
     let nine_answers: String = (1..=9).map(|number| format!("- n{number}\n")).collect();
-    expect!["line 1: this question has more than 8 answers"].assert_eq(&parse_error(&format!("Who?\n{nine_answers}")));
+    expect!["line 1: this question has more than 8 answers"]
+        .assert_eq(&parse_error(&format!("Who?\n{nine_answers}")));
 
     let long_question = format!("{}?\n- n1\n- n2", "é".repeat(400));
     expect!["line 1: this question, one of its answers, or its explanation is longer than 400 characters"].assert_eq(&parse_error(&long_question));
 
     let long_file = TWO_QUESTIONS.repeat(1_000);
-    expect!["the questions exceed the limit of 20000 characters"].assert_eq(&parse_error(&long_file));
+    expect!["the questions exceed the limit of 20000 characters"]
+        .assert_eq(&parse_error(&long_file));
 }
 
 #[test]
 fn word_processor_files_are_rejected() {
     let rtf = "{\\rtf1\\ansi Who?}";
-    expect!["this isn't plain text; save the questions as a .txt file"].assert_eq(&parse_error(rtf));
+    expect!["this isn't plain text; save the questions as a .txt file"]
+        .assert_eq(&parse_error(rtf));
 
     let docx = "PK\u{3}\u{4}\u{14}\0";
-    expect!["this isn't plain text; save the questions as a .txt file"].assert_eq(&parse_error(docx));
+    expect!["this isn't plain text; save the questions as a .txt file"]
+        .assert_eq(&parse_error(docx));
 }
 
 proptest! {

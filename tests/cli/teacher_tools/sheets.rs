@@ -89,7 +89,8 @@ fn lessons_on_other_protocols_mark_the_intended_answers_as_correct() {
     }
 }
 
-/// Returns a lesson that kills n1 and is full of HTML. Its choice "Yes" is correct if `claim` holds.
+/// Returns a lesson that kills n1 and is full of HTML. Its choice "Yes" is correct if `claim`
+/// holds.
 fn custom_lesson(claim: &str) -> String {
     format!(
         "# <script>\n# A & B\n#id own\n#chapter own\ncluster 3 seed 1\n#: Wait.\nwait leader\n\

@@ -258,7 +258,8 @@ fn a_flag_that_is_unknown_or_does_not_apply_to_javascript_is_rejected() {
         $ kvorum test raft.js --runs 0
         error: invalid value '0' for '--runs <COUNT>': 0 is not in 1..=4294967295
         For more information, try '--help'.
-    "#]].assert_eq(&errors);
+    "#]]
+    .assert_eq(&errors);
 }
 
 #[test]

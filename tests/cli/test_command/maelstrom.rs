@@ -490,5 +490,6 @@ fn conflicting_flags_are_rejected() {
         For more information, try '--help'.
         $ kvorum test --bin node --runs 3
         error: --runs requires simulated time, but --bin requires real time.
-    "#]].assert_eq(&errors);
+    "#]]
+    .assert_eq(&errors);
 }

@@ -76,7 +76,8 @@ fn the_csv_export_has_a_row_for_a_fault() {
     let csv = export(&open_at_end(KILLED), Format::Csv);
 
     let row = csv.split("\r\n").find(|row| row.starts_with("0.571216,fault,"));
-    expect!["0.571216,fault,n2,no,n2 is killed and loses everything that wasn't saved to disk."].assert_eq(row.expect("a row for the kill"));
+    expect!["0.571216,fault,n2,no,n2 is killed and loses everything that wasn't saved to disk."]
+        .assert_eq(row.expect("a row for the kill"));
 }
 
 #[test]
@@ -89,7 +90,8 @@ fn an_export_stops_at_the_current_instant() {
     let partial_text = export(&trace, Format::Text);
 
     let omitted = full_text.strip_prefix(partial_text.as_str()).expect("a prefix of the full text");
-    expect!["0.571216 s  n2 is killed and loses everything that wasn't saved to disk."].assert_eq(omitted.lines().next().expect("an omitted event"));
+    expect!["0.571216 s  n2 is killed and loses everything that wasn't saved to disk."]
+        .assert_eq(omitted.lines().next().expect("an omitted event"));
 }
 
 #[test]
@@ -143,7 +145,8 @@ fn every_picture_can_show_a_trace_except_for_comparisons() {
 
     expect![[r#"
         A trace has no branches to compare.
-        You can't compare states in a trace because it doesn't record a node's full state."#]].assert_eq(&errors.join("\n"));
+        You can't compare states in a trace because it doesn't record a node's full state."#]]
+    .assert_eq(&errors.join("\n"));
 }
 
 #[test]

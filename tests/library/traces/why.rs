@@ -282,7 +282,8 @@ fn a_very_long_chain_of_causes_is_truncated() {
     let lines = ask(&mut open_at_end(&builder.text), Question::Role(1)).lines();
     assert!((100..120).contains(&lines.len()), "{}", lines.len());
     expect!["1. 19.786s n1 becomes leader of term 1979 with 2 of 3 votes (§5.2). Earlier causes aren't shown."].assert_eq(&lines[0]);
-    expect!["101. 19.986s n1 becomes leader of term 1999 with 2 of 3 votes (§5.2). (from 98, 100)"].assert_eq(lines.last().expect("a last step"));
+    expect!["101. 19.986s n1 becomes leader of term 1999 with 2 of 3 votes (§5.2). (from 98, 100)"]
+        .assert_eq(lines.last().expect("a last step"));
 }
 
 /// The trace begins without any vote, so the properties about votes can't be checked at first.

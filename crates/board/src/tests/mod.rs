@@ -223,7 +223,8 @@ fn a_contradiction_uses_the_boards_own_node_names_and_indexes() {
 fn a_parse_error_uses_the_boards_own_node_names_and_indexes() {
     let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
 
-    expect!["S1, entry 8: `x` is not a term. Enter a number from 1 to 20."].assert_eq(&mistake.sentence);
+    expect!["S1, entry 8: `x` is not a term. Enter a number from 1 to 20."]
+        .assert_eq(&mistake.sentence);
 }
 
 #[test]

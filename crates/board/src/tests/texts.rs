@@ -83,14 +83,16 @@ fn a_parse_error_reports_its_square_and_cause() {
 fn blank_input_is_rejected_with_an_example() {
     let mistake = Board::parse(" \n").unwrap_err();
 
-    expect!["Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`."].assert_eq(&mistake.sentence);
+    expect!["Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`."]
+        .assert_eq(&mistake.sentence);
 }
 
 #[test]
 fn oversized_input_is_rejected() {
     let mistake = Board::parse(&"1 ".repeat(100_000)).unwrap_err();
 
-    expect!["This text is too long. The blackboard supports up to 9 logs with 20 entries each."].assert_eq(&mistake.sentence);
+    expect!["This text is too long. The blackboard supports up to 9 logs with 20 entries each."]
+        .assert_eq(&mistake.sentence);
 }
 
 #[test]

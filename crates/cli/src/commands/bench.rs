@@ -203,7 +203,8 @@ mod tests {
             This machine simulates a busy cluster at 2,500,000 events per second.
             On one core, a search covers 4,000 seconds of cluster time per second.
             Finding a counterexample for the hardest rule takes a median of 90,000 events.
-            A link to a ten-minute run is 700 characters long."#]].assert_eq(&MEASUREMENTS.to_text());
+            A link to a ten-minute run is 700 characters long."#]]
+        .assert_eq(&MEASUREMENTS.to_text());
     }
 
     #[test]

@@ -175,7 +175,8 @@ fn a_solution_that_uses_a_forbidden_command_is_rejected() {
     // The solution uses `transfer`.
     let error = error_after(|draft| draft.commands = Commands::Only("kill".to_string()));
 
-    expect!["its solution can't be run: line 22: only these actions are allowed here: kill"].assert_eq(&error.to_string());
+    expect!["its solution can't be run: line 22: only these actions are allowed here: kill"]
+        .assert_eq(&error.to_string());
 }
 
 /// A start in which n1 has just been killed and all other nodes are running.

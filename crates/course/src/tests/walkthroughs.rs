@@ -128,7 +128,8 @@ fn recording_from_a_step_keeps_the_earlier_steps() {
 
     let rerecorded = recorder.finish(&playground).unwrap();
     assert_eq!((&rerecorded.steps[..2], rerecorded.steps.len()), (&walkthrough.steps[..2], 3));
-    expect!["You sent `get city` to n3. Read: `city = Oslo`."].assert_eq(&rerecorded.steps[2].caption);
+    expect!["You sent `get city` to n3. Read: `city = Oslo`."]
+        .assert_eq(&rerecorded.steps[2].caption);
 
     // The recording can't be finished after seeking to before its start.
     playground.apply(Input::Seek(Time::ZERO)).unwrap();
@@ -178,7 +179,8 @@ fn a_recording_can_be_resumed_only_in_its_own_run() {
 
     // A run with another seed is rejected.
     let (_, other_run) = record_lecture(3);
-    expect!["Recording stopped because the run you were recording is gone."].assert_eq(&WalkthroughRecorder::resume(walkthrough, 2, &other_run).unwrap_err());
+    expect!["Recording stopped because the run you were recording is gone."]
+        .assert_eq(&WalkthroughRecorder::resume(walkthrough, 2, &other_run).unwrap_err());
 }
 
 #[test]
@@ -280,7 +282,8 @@ fn a_walkthrough_is_limited_to_200_steps_and_10_minutes() {
         .map(|text| Lesson::parse(&text).unwrap_err().to_string());
     expect![[r#"
         it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total
-        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total"#]].assert_eq(&errors.join("\n"));
+        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total"#]]
+    .assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -288,7 +291,8 @@ fn a_script_with_captions_but_no_title_is_reported_as_an_incomplete_lesson() {
     let text = "cluster 3\n#: Three nodes.\nwait leader\n";
 
     assert!(CourseFile::is_meant(text));
-    expect!["it has no title: a first line such as `# Stale read`"].assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
+    expect!["it has no title: a first line such as `# Stale read`"]
+        .assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
 }
 
 #[test]
@@ -314,7 +318,8 @@ fn version_1_storage_can_be_read_and_updated() {
 fn a_link_yields_its_walkthrough_unless_it_is_truncated_or_of_another_kind() {
     let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
     assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
-    expect!["This walkthrough link is damaged. Check that you copied all of it."].assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
+    expect!["This walkthrough link is damaged. Check that you copied all of it."]
+        .assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
     assert_eq!(walkthrough_from_link("#run=1.AAAA"), None);
 }
 

@@ -256,6 +256,7 @@ mod tests {
                 "the session has expired: the write may or may not have happened",
                 "the session has expired: the write may or may not have happened",
             ]
-        "#]].assert_debug_eq(&responses);
+        "#]]
+        .assert_debug_eq(&responses);
     }
 }

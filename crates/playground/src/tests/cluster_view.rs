@@ -259,7 +259,8 @@ fn the_summary_names_both_leaders_of_the_same_term() {
     play_for_millis(&mut playground, 2_000);
 
     let summary = playground.view().summary;
-    expect!["A property was violated. election-safety: n3 and n2 both became leader in term 1."].assert_eq(&summary.violation.unwrap().sentence);
+    expect!["A property was violated. election-safety: n3 and n2 both became leader in term 1."]
+        .assert_eq(&summary.violation.unwrap().sentence);
     assert!(summary.leader.is_some() && summary.rivals.len() == 1, "{:?}", summary.rivals);
     assert!(!summary.rivals.contains(&summary.leader.unwrap()));
 }

@@ -53,7 +53,10 @@ fn an_invalid_command_reports_an_error_and_leaves_the_cluster_unchanged() {
 
     // The value is missing.
     let problem = try_command(&mut playground, "set k").unwrap_err();
-    expect!["line 1, column 6: expected a value of at most 65536 bytes, but reached the end of the line"].assert_eq(&problem.to_string());
+    expect![
+        "line 1, column 6: expected a value of at most 65536 bytes, but reached the end of the line"
+    ]
+    .assert_eq(&problem.to_string());
 
     assert_eq!(playground.run().cluster().digest(), before);
     // The console shows both commands and both errors.

@@ -185,7 +185,8 @@ fn watching_a_reply_from_an_old_term_shows_that_it_is_ignored() {
     let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario: 7, seed: 4242 });
 
     assert!(!reply_changes_match_index(&problem));
-    expect!["n1 is in term 4, so it ignored n2's reply from term 2."].assert_eq(&problem.decision_caption().unwrap());
+    expect!["n1 is in term 4, so it ignored n2's reply from term 2."]
+        .assert_eq(&problem.decision_caption().unwrap());
 }
 
 #[test]
@@ -194,7 +195,8 @@ fn watching_a_reply_that_completes_a_majority_shows_the_commit() {
     let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario: 0, seed: 4242 });
 
     assert!(reply_changes_match_index(&problem));
-    expect!["n5 learned that n1 has entry 2, so it committed entry 2."].assert_eq(&problem.decision_caption().unwrap());
+    expect!["n5 learned that n1 has entry 2, so it committed entry 2."]
+        .assert_eq(&problem.decision_caption().unwrap());
 }
 
 /// Checks that the problem's message is the only one in flight.

@@ -380,6 +380,7 @@ mod tests {
         assert!(parse_script("cluster 3 # any seed", System::Program).is_ok());
 
         let error = parse_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
-        expect!["line 1: a real cluster has no seed because its runs aren't reproducible"].assert_eq(&error.to_string());
+        expect!["line 1: a real cluster has no seed because its runs aren't reproducible"]
+            .assert_eq(&error.to_string());
     }
 }

@@ -323,7 +323,8 @@ fn a_rejection_explains_which_check_failed() {
     // n5 asks for votes while n1 is still the leader.
     run.enter("timeout n5");
     let reason = run.wait_for_rejection(Shape::VoteRefused, "No: n1 is the leader");
-    expect!["n2 wouldn't vote for n5 because it recently heard from the leader, n1."].assert_eq(&reason);
+    expect!["n2 wouldn't vote for n5 because it recently heard from the leader, n1."]
+        .assert_eq(&reason);
 
     // n5 misses entry 2, so it rejects the next AppendEntries.
     run.enter("partition n5");

@@ -105,7 +105,8 @@ async fn the_cluster_waits_for_an_absent_host_during_a_lesson_question() {
     anna.receive_until(|anna| !anna.class.has_host).await;
     let (status, why) = anna.request_and_wait("set city Oslo").await;
     assert_eq!(status, 503, "{why}");
-    expect!["the lesson is showing a question, so the cluster is waiting for the host"].assert_eq(&why);
+    expect!["the lesson is showing a question, so the cluster is waiting for the host"]
+        .assert_eq(&why);
 
     // The returning host finds the run at the same event.
     let mut back = HostTab::connect(hub).await;
@@ -128,7 +129,11 @@ async fn a_participant_can_send_only_key_value_requests() {
     for (line, expected_status, reason) in [
         ("kill n1", 400, expect!["participants can send only `set`, `get`, `delete` and `cas`"]),
         ("wait 1s", 400, expect!["participants can send only `set`, `get`, `delete` and `cas`"]),
-        ("as c9 set city Oslo", 403, expect!["participants can't choose the client of their requests"]),
+        (
+            "as c9 set city Oslo",
+            403,
+            expect!["participants can't choose the client of their requests"],
+        ),
     ] {
         let (status, body) = anna.request_and_wait(line).await;
         assert_eq!(status, expected_status, "{line}: {body}");
@@ -220,7 +225,12 @@ async fn a_misbehaving_participant_is_disconnected_without_affecting_the_class()
     later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
     for (messages, reason) in [
         (vec![answer.clone()], expect!["this tab hasn't joined the class"]),
-        (vec![later], expect!["the app and the server have different versions (6, 5); reload the page or restart the server"]),
+        (
+            vec![later],
+            expect![
+                "the app and the server have different versions (6, 5); reload the page or restart the server"
+            ],
+        ),
         (vec![[&answer[..2], &[200, 200]].concat()], expect!["the message is damaged"]),
     ] {
         let mut other = Participant::connect(hub).await;

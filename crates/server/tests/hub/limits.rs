@@ -70,7 +70,8 @@ async fn a_request_with_too_many_parameters_is_rejected() {
     assert_eq!(status, 400, "{body}");
     expect![[r#"
         the request has more than 1000 parameters
-    "#]].assert_eq(&body);
+    "#]]
+    .assert_eq(&body);
 }
 
 fn offer(token: &str) -> Vec<u8> {
@@ -136,7 +137,8 @@ async fn a_repeated_parameter_of_a_listing_is_rejected() {
         GET /keys?offset=1&offset=2 -> 400 the parameter `offset` was given more than once
         GET /keys?prefix=1&prefix=2 -> 400 the parameter `prefix` was given more than once
         GET /keys?after=1&after=2 -> 400 the parameter `after` was given more than once
-    "#]].assert_eq(&transcript(hub, &requests).await);
+    "#]]
+    .assert_eq(&transcript(hub, &requests).await);
 
     // An unknown parameter is ignored, even if it's repeated.
     assert_eq!(http_get(hub, "/keys?other=1&other=2").await.0, 200);

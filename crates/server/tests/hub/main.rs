@@ -60,7 +60,8 @@ async fn a_wrong_method_or_parameter_is_rejected_with_advice() {
     expect![[r#"
         DELETE /set?key=a -> 405 this path doesn't support DELETE; use GET or POST
         GET /set?key=a&vlaue=b -> 400 unknown parameter `vlaue`; did you mean `value`?
-    "#]].assert_eq(&responses);
+    "#]]
+    .assert_eq(&responses);
 }
 
 #[tokio::test]
@@ -189,7 +190,15 @@ async fn a_malformed_or_newer_message_closes_the_websocket_with_a_reason() {
     newer_version[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
     let malformed = [&VERSION.to_le_bytes()[..], &[200, 200]].concat();
 
-    for (bytes, reason) in [(newer_version, expect!["the app and the server have different versions (6, 5); reload the page or restart the server"]), (malformed, expect!["the message is damaged"])] {
+    for (bytes, reason) in [
+        (
+            newer_version,
+            expect![
+                "the app and the server have different versions (6, 5); reload the page or restart the server"
+            ],
+        ),
+        (malformed, expect!["the message is damaged"]),
+    ] {
         let mut page = HostTab::connect(hub).await;
         page.socket.send(Message::Binary(bytes.into())).await.unwrap();
 

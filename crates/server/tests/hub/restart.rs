@@ -79,7 +79,8 @@ async fn reads_wait_for_a_write_that_a_paused_page_has_not_applied() {
     assert_eq!(status, 503, "{why}");
     expect![[r#"
         the cluster is paused; click Play in the app and try again
-    "#]].assert_eq(&why);
+    "#]]
+    .assert_eq(&why);
 
     // The write is still applied once the run resumes.
     page.send(FromPage::Leave).await;

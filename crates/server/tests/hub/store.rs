@@ -51,7 +51,8 @@ async fn a_conditional_set_succeeds_only_if_the_key_has_the_expected_value() {
         GET /set?key=b&value=5&expected=3 -> 200 {"status":"success"}
         GET /set?key=c&value=5&expected=3 -> 409 not changed: Key not found
         GET /dump -> 200 {"key":"b","value":"5"}
-    "#]].assert_eq(&transcript(hub, &requests).await);
+    "#]]
+    .assert_eq(&transcript(hub, &requests).await);
 }
 
 #[tokio::test]
@@ -80,7 +81,8 @@ async fn a_misspelled_or_invalid_listing_parameter_is_rejected_with_advice() {
         GET /keys?ofset=2 -> 400 unknown parameter `ofset`; did you mean `offset`?
         GET /keys?limit=many -> 400 `limit` must be a whole number of at least 1, not `many`
         GET /keys?prefx=a -> 400 unknown parameter `prefx`; did you mean `prefix`?
-    "#]].assert_eq(&transcript(hub, &requests).await);
+    "#]]
+    .assert_eq(&transcript(hub, &requests).await);
 }
 
 #[tokio::test]
@@ -93,7 +95,8 @@ async fn a_deleted_key_is_gone_and_the_others_remain() {
         GET /delete?key=a/1 -> 404 Key not found
         GET /dump -> 200 {"key":"a/2","value":"2"}
         {"key":"b","value":"5"}
-    "#]].assert_eq(&transcript(hub, &requests).await);
+    "#]]
+    .assert_eq(&transcript(hub, &requests).await);
 }
 
 #[tokio::test]
@@ -105,7 +108,8 @@ async fn an_added_node_gets_the_data_and_the_last_node_cannot_be_removed() {
     expect![[r#"
         POST /nodes -> 200 {"status":"success","node":"n6"}
         DELETE /nodes/n9 -> 404 there is no node n9; see /cluster for a list of nodes
-    "#]].assert_eq(&transcript(hub, &["POST /nodes", "DELETE /nodes/n9"]).await);
+    "#]]
+    .assert_eq(&transcript(hub, &["POST /nodes", "DELETE /nodes/n9"]).await);
     for node in 1..=5 {
         let response = http_request(hub, &format!("DELETE /nodes/n{node}"), "").await;
         assert_eq!(response, (200, "{\"status\":\"success\"}\n".to_string()), "n{node}");
@@ -113,7 +117,8 @@ async fn an_added_node_gets_the_data_and_the_last_node_cannot_be_removed() {
 
     expect![[r#"
         DELETE /nodes/n6 -> 409 n6 is the last node and can't be removed: add another node first
-    "#]].assert_eq(&transcript(hub, &["DELETE /nodes/n6"]).await);
+    "#]]
+    .assert_eq(&transcript(hub, &["DELETE /nodes/n6"]).await);
 
     // Write number 4 was the last one to `k1`.
     assert!(http_get(hub, "/get?key=k1").await == value_response(&large_value(4)));

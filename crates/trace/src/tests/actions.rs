@@ -71,11 +71,13 @@ fn an_action_is_rejected_in_the_past_or_while_disconnected() {
     let kill_n1 = || Input::Act(Action::Kill(NodeId(1)));
 
     observation.apply(Input::Seek(Time::ZERO)).unwrap();
-    expect!["you're viewing the past; press n to return to the present, and then try again"].assert_eq(&observation.apply(kill_n1()).unwrap_err());
+    expect!["you're viewing the past; press n to return to the present, and then try again"]
+        .assert_eq(&observation.apply(kill_n1()).unwrap_err());
 
     // Return to the present, and lose the connection to the server.
     observation.apply(Input::SeekEnd).unwrap();
     observation.set_lost(true);
-    expect!["the `kvorum` command that was running the real cluster has exited"].assert_eq(&observation.apply(kill_n1()).unwrap_err());
+    expect!["the `kvorum` command that was running the real cluster has exited"]
+        .assert_eq(&observation.apply(kill_n1()).unwrap_err());
     assert!(!observation.is_playing());
 }

@@ -141,7 +141,8 @@ fn a_violation_lists_its_contradicting_facts_and_links_to_their_events() {
     let titles: Vec<_> = contradiction.facts.iter().map(|fact| fact.title.as_str()).collect();
     expect![[r#"
         Entry 1 of term 1 is committed: a
-        n3's entry 1 has term 2: b"#]].assert_eq(&titles.join("\n"));
+        n3's entry 1 has term 2: b"#]]
+    .assert_eq(&titles.join("\n"));
 
     // Following the first fact's link returns to the event that established it.
     let first = &contradiction.facts[0].made_by;

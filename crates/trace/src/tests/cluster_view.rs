@@ -37,7 +37,8 @@ fn the_event_log_describes_a_real_failover() {
         Entry 10 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
         Entry 11 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
         Saved: `color = green`.
-        Entry 12 is committed because it's on 3 of 3 disks and is from n1's own term (§5.4.2)."#]].assert_eq(&milestones.join("\n"));
+        Entry 12 is committed because it's on 3 of 3 disks and is from n1's own term (§5.4.2)."#]]
+    .assert_eq(&milestones.join("\n"));
 }
 
 #[test]
@@ -131,7 +132,8 @@ fn a_leader_that_reports_no_leader_is_shown_as_having_stepped_down() {
 
     assert_eq!(observation.view().summary.leader, None);
     let log = event_log(&observation);
-    expect!["n1 steps down as leader because it hasn't heard from a majority (thesis §6.2)."].assert_eq(log.lines().last().unwrap());
+    expect!["n1 steps down as leader because it hasn't heard from a majority (thesis §6.2)."]
+        .assert_eq(log.lines().last().unwrap());
 }
 
 /// etcd 3.4 doesn't use pre-votes. The logs are unknown here, so the vote can't cite them.
@@ -142,7 +144,8 @@ fn an_election_without_a_pre_vote_is_attributed_to_the_election_timer() {
     expect![[r#"
         n1's election timer expires after 1 ms, so it starts an election for term 2 (§5.2).
         n2 votes for n1 in term 2 (§5.2).
-    "#]].assert_eq(&event_log(&observation));
+    "#]]
+    .assert_eq(&event_log(&observation));
 }
 
 #[test]
@@ -152,7 +155,8 @@ fn an_election_after_a_pre_vote_is_attributed_to_winning_it() {
     expect![[r#"
         n1's election timer expires after 1 ms, so it starts a pre-vote for term 2 (thesis §9.6).
         n1 wins the pre-vote and starts an election for term 2 (§5.2).
-    "#]].assert_eq(&event_log(&observation));
+    "#]]
+    .assert_eq(&event_log(&observation));
 }
 
 #[test]
@@ -161,7 +165,8 @@ fn a_leader_that_responds_in_a_later_term_is_described_as_stepping_down() {
 
     expect![[r#"
         n1 steps down as leader because it has moved to term 3 (§5.1).
-    "#]].assert_eq(&event_log(&observation));
+    "#]]
+    .assert_eq(&event_log(&observation));
 }
 
 /// A twin is a simulated cluster that runs beside a real one.

@@ -42,7 +42,8 @@ fn an_etcd_raft_trace_shows_its_election() {
         n1 counts n2's vote and now has 2 of the 2 votes it needs (§5.2).
         n1 becomes leader of term 1.
         n1 appends entry 1 and sends it to its followers (§5.3).
-    "#]].assert_eq(&event_log(&observation));
+    "#]]
+    .assert_eq(&event_log(&observation));
 
     let (_, in_flight) = observation.messages(10);
     assert_eq!(in_flight, 1, "the AppendEntries hasn't arrived yet");
@@ -84,7 +85,8 @@ fn the_error_for_a_damaged_trace_has_the_line_number() {
     let error = Observation::of_file(&damaged).unwrap_err();
 
     assert!(matches!(error, TraceError::Line(number, _) if number == line), "{error}");
-    expect!["line 10 of the trace can't be read: expected value at line 1 column 91"].assert_eq(&error.to_string());
+    expect!["line 10 of the trace can't be read: expected value at line 1 column 91"]
+        .assert_eq(&error.to_string());
 }
 
 #[test]

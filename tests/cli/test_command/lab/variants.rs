@@ -426,7 +426,8 @@ func (rf *Raft) HandleVote(args *Args, answer *Agreement) {
 
 func (rf *Raft) TakeAny(any, *Reply) {}
 
-// With "lost MIN MAX", call panics at the third lost call that takes MIN milliseconds or more, and at any that takes more than MAX.
+// With "lost MIN MAX", call panics at the third lost call that takes MIN milliseconds or more, and
+// at any that takes more than MAX.
 func (rf *Raft) call(peer int, method string, args *Args, reply *Reply) bool {
 	if mistake == "agreed" && method == "Raft.RequestVote" {
 		var answer Agreement

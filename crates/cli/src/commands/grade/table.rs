@@ -346,6 +346,7 @@ mod tests {
             Alex Kim  101  1 of 1  0
             Alex Kim  102  1 of 1  0
                 one-term-two-leaders: the same run as a.txt
-        "#]].assert_eq(&table);
+        "#]]
+        .assert_eq(&table);
     }
 }

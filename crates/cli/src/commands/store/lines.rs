@@ -103,11 +103,15 @@ mod tests {
         // The blank first line makes each of these line 2.
         let error_for = |line: &str| parse(&format!("\n{line}\n")).unwrap_err().to_string();
 
-        expect![[r#"line 2: expected one JSON object, such as {"key":"color","value":"blue"}"#]].assert_eq(&error_for(r#"{"key":"a","val"#));
+        expect![[r#"line 2: expected one JSON object, such as {"key":"color","value":"blue"}"#]]
+            .assert_eq(&error_for(r#"{"key":"a","val"#));
         expect![[r#"line 2: expected one JSON object, such as {"key":"color","value":"blue"}. If this is a JSON array of such objects, convert it with `jq -c '.[]'`"#]].assert_eq(&error_for(r#"["a","b"]"#));
         expect!["line 2: `value` is missing"].assert_eq(&error_for(r#"{"key":"a"}"#));
-        expect!["line 2: `value` must be a string or a number"].assert_eq(&error_for(r#"{"key":"a","value":null}"#));
-        expect!["line 2: a key needs at least one character"].assert_eq(&error_for(r#"{"key":"","value":"b"}"#));
-        expect![[r#"line 2: only `key` and `value` can be stored, not "ttl""#]].assert_eq(&error_for(r#"{"key":"a","value":"b","ttl":3}"#));
+        expect!["line 2: `value` must be a string or a number"]
+            .assert_eq(&error_for(r#"{"key":"a","value":null}"#));
+        expect!["line 2: a key needs at least one character"]
+            .assert_eq(&error_for(r#"{"key":"","value":"b"}"#));
+        expect![[r#"line 2: only `key` and `value` can be stored, not "ttl""#]]
+            .assert_eq(&error_for(r#"{"key":"a","value":"b","ttl":3}"#));
     }
 }

@@ -162,7 +162,8 @@ async fn starting_a_program_that_exits_at_once_fails_with_its_status_and_output(
     expect![[r#"
         None of the nodes running `sh -c 'echo oh no >&2; exit 3'` started successfully.
           n1 | oh no
-          n1 exited: exit status 3, after printing `oh no`."#]].assert_eq(&error);
+          n1 exited: exit status 3, after printing `oh no`."#]]
+    .assert_eq(&error);
 }
 
 #[tokio::test]

@@ -521,7 +521,8 @@ fn a_storm_rejects_unknown_and_unsupported_faults() {
 fn a_storm_on_etcd_supports_only_the_lin_kv_workload() {
     expect![[r#"
         error: Only the lin-kv workload can run on etcd.
-    "#]].assert_eq(&storm_error(&["--on", "etcd", "--workload", "echo"]));
+    "#]]
+    .assert_eq(&storm_error(&["--on", "etcd", "--workload", "echo"]));
 }
 
 #[test]
@@ -537,5 +538,6 @@ fn a_storm_on_the_built_in_raft_suggests_swarm() {
 fn a_storm_on_a_missing_program_is_rejected() {
     expect![[r#"
         error: Can't find the program no-such-program.
-    "#]].assert_eq(&storm_error(&["--on", "no-such-program"]));
+    "#]]
+    .assert_eq(&storm_error(&["--on", "no-such-program"]));
 }

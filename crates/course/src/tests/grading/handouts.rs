@@ -55,5 +55,6 @@ fn no_assignment_is_chosen_if_the_files_differ_or_run_a_program() {
 
     expect![[r#"
         these files contain different assignments, so select yours separately
-        its assignment runs a program, so select it separately if it's yours"#]].assert_eq(&reasons.join("\n"));
+        its assignment runs a program, so select it separately if it's yours"#]]
+    .assert_eq(&reasons.join("\n"));
 }

@@ -213,7 +213,8 @@ fn a_forms_uploads_are_requested_and_then_matched_to_their_rows() {
     let alone = class_with_links(&[("t.csv", table)]);
     let rows = grade(&alone, &mut SubmissionGrader::default());
     assert!(alone.has_uploads());
-    expect!["this is a link to an uploaded file; download the file and grade that instead"].assert_eq(&rows[0].reason());
+    expect!["this is a link to an uploaded file; download the file and grade that instead"]
+        .assert_eq(&rows[0].reason());
     assert_eq!(rows[1].reason(), "nothing was handed in");
 
     // Once the file is added, it counts for her row.
@@ -383,7 +384,8 @@ fn gradescope_output_explains_why_a_submission_is_unreadable() {
         no submission for this task could be read
         a.png: this file isn't text, so ask for the link
         no submission for this task could be read
-        a.zip: this archive is damaged"#]].assert_eq(&outputs);
+        a.zip: this archive is damaged"#]]
+    .assert_eq(&outputs);
     assert!(!outputs.contains("nothing"), "{outputs}");
 
     // An unassigned challenge or a system file counts as no submission.

@@ -208,7 +208,8 @@ fn a_string_cannot_grow_without_limit_through_concatenation() {
         4:53 a string keeps growing or is larger than 5 MB
         4:29 a string keeps growing or is larger than 5 MB
         4:18 a string keeps growing or is larger than 5 MB
-    "#]].assert_eq(&bodies.map(run_start).concat());
+    "#]]
+    .assert_eq(&bodies.map(run_start).concat());
 }
 
 /// The engine rewrites additions and templates in order to check the length of the strings they
@@ -226,7 +227,8 @@ fn string_length_checks_change_neither_results_nor_error_positions() {
     let outcome = run_start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
     expect![[r#"
         6:30 a string keeps growing or is larger than 5 MB
-    "#]].assert_eq(&outcome);
+    "#]]
+    .assert_eq(&outcome);
 
     // An error has the same column after `+`, which is rewritten, as after `-`, which isn't.
     assert_eq!(run_start("s = s + s; this.a.b.c()"), run_start("s = s - s; this.a.b.c()"));

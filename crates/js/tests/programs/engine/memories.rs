@@ -61,7 +61,8 @@ proptest! {
         prop_assert_eq!(first.failed, None);
         prop_assert_eq!(first.memory.get("data"), Some(&data));
 
-        // `timer` sends it. Try the engine's cached objects first, and then a copy that isn't cached.
+        // `timer` sends it. Try the engine's cached objects first, and then a copy that isn't
+        // cached.
         for memory in [first.memory.clone(), deep_copy(&first.memory)] {
             let second = JavaScript.step(&source, Some(&memory), &context(), &timer("t"));
             prop_assert_eq!(second.failed, None);

@@ -273,11 +273,20 @@ fn an_undefined_value_is_named_only_if_its_expression_is_known() {
         "const e = [], at = 1;\n    this.x = at === 0 ? 0 : e[at - 1].t",
         expect!["7:39 `e[at - 1]` is undefined or null here"],
     );
-    assert_start_fails("const list = [];\n    const [a] = list[1];", expect!["7:17 `list[1]` is undefined or null here"]);
+    assert_start_fails(
+        "const list = [];\n    const [a] = list[1];",
+        expect!["7:17 `list[1]` is undefined or null here"],
+    );
 
     // For a parameter or the result of a call, it only says that destructuring failed.
-    assert_start_fails("const go = (node, { a }) => a;\n    go(node, undefined)", expect!["7:7 can't destructure undefined with a pattern such as `{ a, b }` or `[a, b]`"]);
-    assert_start_fails("const { a } = [1].find(() => false)", expect!["6:19 can't destructure undefined with a pattern such as `{ a, b }` or `[a, b]`"]);
+    assert_start_fails(
+        "const go = (node, { a }) => a;\n    go(node, undefined)",
+        expect!["7:7 can't destructure undefined with a pattern such as `{ a, b }` or `[a, b]`"],
+    );
+    assert_start_fails(
+        "const { a } = [1].find(() => false)",
+        expect!["6:19 can't destructure undefined with a pattern such as `{ a, b }` or `[a, b]`"],
+    );
 }
 
 #[test]

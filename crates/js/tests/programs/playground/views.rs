@@ -162,7 +162,8 @@ fn a_program_that_is_not_raft_is_shown_without_raft_terminology() {
         n2, line 17: got a copy
         Saved: `color = blue`.
         n3's disk is wiped, erasing everything it had saved.
-    "#]].assert_eq(&event_log(&playground));
+    "#]]
+    .assert_eq(&event_log(&playground));
     assert!(playground.export(Format::ShiViz).finish().unwrap().contains("sends Copy"));
     let differences =
         format!("{:?}", playground.differences(Some(NodeId(2)), DiffBase::Node(NodeId(1)))[0].rows);
@@ -191,7 +192,8 @@ fn a_difference_between_logs_counts_the_entries_in_a_snapshot() {
     let rows = playground.differences(Some(NodeId(1)), DiffBase::Pin).remove(0).rows;
     let (_, pinned, current) = rows.iter().find(|(label, ..)| *label == "log").unwrap();
     expect!["ends at 12"].assert_eq(pinned);
-    expect![[r#"13 (term 1): { id: 13, op: { type: "set", key: "b", value: "2" } }"#]].assert_eq(current);
+    expect![[r#"13 (term 1): { id: 13, op: { type: "set", key: "b", value: "2" } }"#]]
+        .assert_eq(current);
 }
 
 #[test]
@@ -223,7 +225,8 @@ fn a_node_card_shows_only_the_listed_fields_that_exist() {
 fn a_node_card_shows_the_line_on_which_its_program_failed() {
     let playground = after_script(FAILS_ON_REQUEST, "set a b via n3; wait 100ms");
 
-    expect!["line 8: `this.missing` is undefined or null here"].assert_eq(&node(&playground, 3).failure.unwrap());
+    expect!["line 8: `this.missing` is undefined or null here"]
+        .assert_eq(&node(&playground, 3).failure.unwrap());
 
     let picture = Picture::Stage.draw(&playground, &PictureOptions::default(), "").unwrap();
     assert!(picture.contains("line 8"));

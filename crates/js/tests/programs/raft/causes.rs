@@ -60,7 +60,10 @@ fn a_missing_previous_term_check_is_found_despite_no_op_entries() {
     let edit = (" || this.log[msg.prevIndex].term !== msg.prevTerm", "");
     let (step, why) = explain_bug_in("big-switch", edit);
 
-    expect!["accepts entries that follow entry 52, even though its own entry 52 is not the leader's"].assert_eq(&step.what);
+    expect![
+        "accepts entries that follow entry 52, even though its own entry 52 is not the leader's"
+    ]
+    .assert_eq(&step.what);
     assert!(cause_lines(&why).contains(&124), "{why:?}");
 }
 
@@ -140,7 +143,8 @@ fn leftover_votes_are_traced_to_the_start_of_the_election() {
     let edits = [("this.votes = new Set([node.id]);", ""), counts_itself];
     let (_, why) = search_and_explain(&edited(raft_named("big-switch"), &edits));
 
-    expect!["n4 started this election at 0.048s without resetting `votes`"].assert_eq(background(&why));
+    expect!["n4 started this election at 0.048s without resetting `votes`"]
+        .assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 58, "{why:?}");
 }
 
@@ -158,7 +162,8 @@ fn a_tally_that_is_added_to_instead_of_reset_is_named() {
 fn a_second_vote_of_a_candidate_is_traced_to_its_request_for_votes() {
     let (_, why) = explain_bug_in("handler-table", ("disk.choice = node.id;", ""));
 
-    expect!["n1 asked for votes at 0.000s, which counts as a vote for itself"].assert_eq(background(&why));
+    expect!["n1 asked for votes at 0.000s, which counts as a vote for itself"]
+        .assert_eq(background(&why));
     assert_eq!(why.causes[0].line, 44, "{why:?}");
 }
 
@@ -202,7 +207,8 @@ fn a_follower_that_appends_a_request_is_traced_to_the_test_of_its_role() {
     ];
     let (step, why) = search_and_explain(&edited(raft_named("big-switch"), &missing_return));
 
-    expect!["appends a client's request as entry 2 even though it isn't the leader"].assert_eq(&step.what);
+    expect!["appends a client's request as entry 2 even though it isn't the leader"]
+        .assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 171, "the line of the wrong step: {why:?}");
     assert_eq!(why.causes[0].line, 166, "the line of the first cause: {why:?}");
 }

@@ -210,7 +210,8 @@ fn a_forbidden_step_is_shown_although_no_property_has_broken() {
     let playground = open_in_playground(&grade(stage, &program, FEW_TRIALS).failed.unwrap());
 
     assert_eq!(playground.wrong_step(), None);
-    expect!["accepts a message from term 1, which is over"].assert_eq(&playground.forbidden_step().unwrap().what);
+    expect!["accepts a message from term 1, which is over"]
+        .assert_eq(&playground.forbidden_step().unwrap().what);
 }
 
 #[test]

@@ -10,7 +10,8 @@ fn raft_with_gaps() -> String {
     Example::program("raft-gaps").expect("an example")
 }
 
-/// A program's text is part of a run's digest, so the text must stay the same for shared links to work.
+/// A program's text is part of a run's digest, so the text must stay the same for shared links to
+/// work.
 #[test]
 fn raft_gaps_keeps_its_released_text() {
     assert_eq!(

@@ -33,7 +33,8 @@ fn a_lagging_program_catches_up_without_a_snapshot() {
 fn a_program_cannot_join_after_the_first_election() {
     let failure = run_script("wait leader\nprogram n1 \"({})\"").unwrap_err();
 
-    expect!["line 2: you can only mix programs with the built-in Raft before the first election"].assert_eq(&failure);
+    expect!["line 2: you can only mix programs with the built-in Raft before the first election"]
+        .assert_eq(&failure);
 }
 
 /// The trials with seeds 26 and 30 request a membership change.

@@ -167,7 +167,10 @@ fn a_missing_save_is_found_when_state_is_saved_as_one_string() {
 
     let unsaved_vote = wrong_step_without_save("this.votedFor = from;\n      this.persist(node);");
 
-    expect!["sends its vote for n1 in term 1 without saving it first, so a crash would erase the vote"].assert_eq(&unsaved_vote.what);
+    expect![
+        "sends its vote for n1 in term 1 without saving it first, so a crash would erase the vote"
+    ]
+    .assert_eq(&unsaved_vote.what);
 
     let unsaved_entry = wrong_step_without_save("if (changed) this.persist(node);");
 

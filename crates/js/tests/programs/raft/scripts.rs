@@ -17,10 +17,13 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
     };
 
     // The expectations above hold, but each of these fails.
-    expect!["line 11: not as expected: n1's term should be 2, not 1"].assert_eq(&failure("term 2 on n1"));
+    expect!["line 11: not as expected: n1's term should be 2, not 1"]
+        .assert_eq(&failure("term 2 on n1"));
     expect!["line 11: not as expected: n2 has voted for n1"].assert_eq(&failure("no vote on n2"));
-    expect!["line 11: not as expected: the terms in n3's log should be 1 1, not 1"].assert_eq(&failure("log 1 1 on n3"));
-    expect!["line 11: not as expected: n1's commit index should be 2, not 1"].assert_eq(&failure("commit 2 on n1"));
+    expect!["line 11: not as expected: the terms in n3's log should be 1 1, not 1"]
+        .assert_eq(&failure("log 1 1 on n3"));
+    expect!["line 11: not as expected: n1's commit index should be 2, not 1"]
+        .assert_eq(&failure("commit 2 on n1"));
     expect!["line 11: not as expected: n1 is a leader"].assert_eq(&failure("n1 follows"));
 }
 
@@ -28,7 +31,8 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
 fn expecting_a_vote_fails_if_the_program_has_no_vote_field() {
     let failure = run_program("({})", "expect no vote on n1").unwrap_err();
 
-    expect!["line 3: not as expected: n1's program doesn't have a `votedFor` field"].assert_eq(&failure);
+    expect!["line 3: not as expected: n1's program doesn't have a `votedFor` field"]
+        .assert_eq(&failure);
 }
 
 #[test]
@@ -40,8 +44,10 @@ fn scripts_check_the_memory_of_an_example_program() {
     // The expectations above hold, but these fail.
     let failure = |lines: &str| run_script(&format!("{script}\n{lines}")).unwrap_err();
 
-    expect!["line 8: not as expected: state on n2 should be `leader`, not `follower`"].assert_eq(&failure("expect memory state leader on all"));
-    expect!["line 9: not as expected: n3 is down"].assert_eq(&failure("kill n3\nexpect memory state null on n3"));
+    expect!["line 8: not as expected: state on n2 should be `leader`, not `follower`"]
+        .assert_eq(&failure("expect memory state leader on all"));
+    expect!["line 9: not as expected: n3 is down"]
+        .assert_eq(&failure("kill n3\nexpect memory state null on n3"));
 }
 
 #[test]
@@ -78,7 +84,8 @@ fn the_narration_of_a_quorum_program_mentions_no_leader() {
         0.059s n3, line 117: stores color = blue as version 1
         0.059s n2, line 117: stores color = blue as version 1
         0.077s n1 replies to `set color blue`.
-        0.089s Saved: `color = blue`."#]].assert_eq(&story);
+        0.089s Saved: `color = blue`."#]]
+    .assert_eq(&story);
     assert!(!story.contains("lead"), "{story}");
 }
 

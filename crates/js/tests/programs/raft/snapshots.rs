@@ -143,7 +143,8 @@ fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
     );
 
     assert_eq!((property, step.lines[0].0), (Property::LeaderCompleteness, 158), "{step}");
-    expect!["deletes entry 11 even though the snapshot ends at entry 10 and matches its log"].assert_eq(&step.what);
+    expect!["deletes entry 11 even though the snapshot ends at entry 10 and matches its log"]
+        .assert_eq(&step.what);
     assert!(why.causes[0].line == 156 && !cause_lines(&why).contains(&89), "{why:?}");
 }
 
@@ -201,7 +202,8 @@ fn a_snapshot_with_the_wrong_term_causes_a_stall_that_shrinks() {
 
     let step = small.wrong_step.expect("a wrong step");
 
-    expect!["records term 2 for its snapshot, but the snapshot's last entry (10) is from term 1"].assert_eq(&step.what);
+    expect!["records term 2 for its snapshot, but the snapshot's last entry (10) is from term 1"]
+        .assert_eq(&step.what);
     assert_eq!(step.lines[0].0, 209);
 }
 

@@ -29,7 +29,10 @@ fn a_response_of_an_earlier_term_is_found() {
     let program = edited(RAFT, &[("(msg.term < this.currentTerm)", only_votes)]);
     let step = shrink_and_replay(&steered_search(&program, 1, 60_000), Effort(0));
 
-    expect!["counts a response that n4 sent back in term 1, so it commits entry 2 without a majority"].assert_eq(&step.what);
+    expect![
+        "counts a response that n4 sent back in term 1, so it commits entry 2 without a majority"
+    ]
+    .assert_eq(&step.what);
     assert!(step.lines[0].1.starts_with("this.matchIndex[from] ="), "{:?}", step.lines);
 }
 
@@ -38,7 +41,8 @@ fn a_match_index_that_survives_an_election_is_found() {
     let program = edited(RAFT, &[("matchIndex[peer] = 0", "matchIndex[peer] ??= 0")]);
     let step = shrink_and_replay(&steered_search(&program, 0, 60_000), Effort(0));
 
-    expect!["commits entry 2 when it's on only 1 node, which is not a majority"].assert_eq(&step.what);
+    expect!["commits entry 2 when it's on only 1 node, which is not a majority"]
+        .assert_eq(&step.what);
 }
 
 /// The edit lets a leader commit an entry from an earlier term by counting replicas.
@@ -62,7 +66,8 @@ fn deleting_an_entry_that_does_not_conflict_is_found() {
 
     let step = shrink_and_replay(&steered_search(&program, 0, 20_000), Effort(0));
 
-    expect!["deletes entry 3 even though it does not conflict with the leader's log"].assert_eq(&step.what);
+    expect!["deletes entry 3 even though it does not conflict with the leader's log"]
+        .assert_eq(&step.what);
 }
 
 #[test]

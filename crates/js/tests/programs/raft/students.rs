@@ -90,7 +90,8 @@ fn a_wrong_match_index_is_traced_to_the_line_that_set_it() {
 
     let why = assert_bug_traced_to(LAB_CLASS, edit, "[from] = this.lastLogIndex()");
 
-    expect!["n1 set `matchIndex.n3` to 2 at 0.023s, but n3 doesn't have the leader's entry 2"].assert_eq(background(&why));
+    expect!["n1 set `matchIndex.n3` to 2 at 0.023s, but n3 doesn't have the leader's entry 2"]
+        .assert_eq(background(&why));
 }
 
 /// Without a comparator, JavaScript sorts numbers as strings.
@@ -190,7 +191,10 @@ fn a_reply_for_an_overwritten_entry_is_traced_to_the_pending_write() {
 
     let why = assert_bug_traced_to(LOG_MODULE, edit, "this.pending_writes.set(");
 
-    expect!["n2 responded to request 2 at 0.051s, even though the request's entry had been overwritten"].assert_eq(background(&why));
+    expect![
+        "n2 responded to request 2 at 0.051s, even though the request's entry had been overwritten"
+    ]
+    .assert_eq(background(&why));
 }
 
 #[test]
@@ -199,7 +203,8 @@ fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
 
     let why = assert_bug_traced_to(READY_LOOP, edit, "prev <= base.index");
 
-    expect!["n4 hears from leader n1 but is stuck at 0 of the leader's 4 entries"].assert_eq(background(&why));
+    expect!["n4 hears from leader n1 but is stuck at 0 of the leader's 4 entries"]
+        .assert_eq(background(&why));
 }
 
 #[test]
@@ -283,7 +288,8 @@ fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
         ("<= this.commitIndex) return node.send(from, reply);", "<= this.commitIndex) return;");
     let why = assert_bug_traced_to(LAB_CLASS, edit, "prevLogIndex < this.lastIncludedIndex");
 
-    expect!["n5 hears from leader n4 but is stuck at 8 of the leader's 13 entries"].assert_eq(background(&why));
+    expect!["n5 hears from leader n4 but is stuck at 8 of the leader's 13 entries"]
+        .assert_eq(background(&why));
     assert_eq!(why.causes.len(), 2, "{why:?}");
 }
 
@@ -302,7 +308,8 @@ fn an_unset_applied_index_is_traced_to_the_neighboring_assignment() {
 
     let why = assert_bug_traced_to(FUNCTIONS, edit, "s.commit = s.disk.offset;");
 
-    expect!["n3 restored a snapshot up to entry 16 at 2.495s without updating `applied`"].assert_eq(background(&why));
+    expect!["n3 restored a snapshot up to entry 16 at 2.495s without updating `applied`"]
+        .assert_eq(background(&why));
 }
 
 #[test]
@@ -315,7 +322,8 @@ fn an_unset_snapshot_term_is_traced_to_the_line_that_sets_the_offset() {
         explain_wrong_step(&edited(FUNCTIONS, &[("d.offsetTerm = m.upToTerm;", "")]), &script);
 
     assert_eq!(why.causes[0].text, "d.offset = m.upTo;");
-    expect!["this changed the snapshot's index, but no line changed its term"].assert_eq(&why.causes[0].part);
+    expect!["this changed the snapshot's index, but no line changed its term"]
+        .assert_eq(&why.causes[0].part);
 }
 
 #[test]
@@ -330,7 +338,8 @@ fn a_next_index_beyond_the_log_is_traced_to_the_followers_hint() {
         &format!("wait 20ms\npartition n1\n{writes}{later}"),
     );
 
-    expect!["n3 set `progress.n1.next` to 11 at 0.979s, but its log has only 3 entries"].assert_eq(background(&why));
+    expect!["n3 set `progress.n1.next` to 11 at 0.979s, but its log has only 3 entries"]
+        .assert_eq(background(&why));
     assert!(why.causes[0].text.contains("retry: top(d) + 1"), "{why:?}");
 }
 
@@ -359,7 +368,8 @@ fn committing_the_whole_log_on_restart_is_traced_to_its_line() {
 
     let why = assert_bug_traced_to(FUNCTIONS, edit, buggy);
 
-    expect!["n3 marked entry 1 as committed at 0.011s, before any leader did"].assert_eq(background(&why));
+    expect!["n3 marked entry 1 as committed at 0.011s, before any leader did"]
+        .assert_eq(background(&why));
 }
 
 #[test]

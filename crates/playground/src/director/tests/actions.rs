@@ -252,5 +252,6 @@ fn a_timed_out_write_from_manual_mode_is_said_to_have_an_unknown_outcome() {
           2.2 `city = Lima` is on the side with only 1 of 5 nodes, so it can't be committed there.
           5.5 The nodes that can't hear the leader wait for their election timers to run out.
           8.5 The write `city = Lima` timed out, but it may still be committed later.
-    "#]].assert_eq(&viewer.transcript());
+    "#]]
+    .assert_eq(&viewer.transcript());
 }

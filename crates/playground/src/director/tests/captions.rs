@@ -150,7 +150,8 @@ fn an_http_write_waits_for_the_current_caption_and_names_its_client() {
          14.0 n5 sends `a = b` from c1 to its followers and waits for a majority.
          16.6 A majority has stored `a = b`, so it's committed.
          19.0 c1 wrote `a = b`. It's committed, so it won't be lost.
-    "#]].assert_eq(&viewer.transcript());
+    "#]]
+    .assert_eq(&viewer.transcript());
 }
 
 #[test]
@@ -201,7 +202,8 @@ fn a_step_that_breaks_a_safety_rule_gets_a_caption_but_no_explanation() {
         assert!(viewer.clock < RealTime::from_secs(30), "{}", viewer.transcript());
     }
 
-    expect!["n5 becomes leader of term 1 with 2 of 5 votes."].assert_eq(&viewer.last_beat.as_ref().unwrap().text);
+    expect!["n5 becomes leader of term 1 with 2 of 5 votes."]
+        .assert_eq(&viewer.last_beat.as_ref().unwrap().text);
     // The answers to *Why?* rely on Raft's guarantees, which no longer hold.
     assert_eq!(viewer.playground.reason(), None);
 }

@@ -170,7 +170,8 @@ fn a_leader_that_is_elected_in_an_outdated_term_is_explained() {
     viewer.run_command("kill leader");
     viewer.watch_until(Elected);
 
-    expect!["n2 wins term 2, because its voters hadn't heard that n1 is in a later term."].assert_eq(viewer.caption());
+    expect!["n2 wins term 2, because its voters hadn't heard that n1 is in a later term."]
+        .assert_eq(viewer.caption());
 }
 
 #[test]
@@ -181,7 +182,8 @@ fn returning_to_the_default_raft_is_not_reported_as_a_single_rule() {
     viewer.watch_for(RealTime::from_secs(20));
 
     viewer.run_command("raft default");
-    expect!["The default Raft uses pre-vote, check-quorum, leader stickiness, and no-op entries."].assert_eq(viewer.caption());
+    expect!["The default Raft uses pre-vote, check-quorum, leader stickiness, and no-op entries."]
+        .assert_eq(viewer.caption());
 }
 
 #[test]
@@ -209,9 +211,13 @@ fn basic_raft_suggests_a_write_when_a_new_leader_cannot_add_a_node_yet() {
     // Without a no-op entry, the new leader hasn't committed anything in its term.
     viewer.run_command("add n6");
     viewer.watch_until(GaveUp);
-    expect!["The request `add n6` timed out because the leader has yet to commit a write in its term."].assert_eq(viewer.caption());
+    expect![
+        "The request `add n6` timed out because the leader has yet to commit a write in its term."
+    ]
+    .assert_eq(viewer.caption());
     viewer.watch_for(RealTime::from_secs(20));
-    expect!["n6 can't join until n3 commits a write in its own term. Set any key."].assert_eq(viewer.caption());
+    expect!["n6 can't join until n3 commits a write in its own term. Set any key."]
+        .assert_eq(viewer.caption());
 
     // Following the two suggestions adds the node.
     for expected in ["Set city = Rome", "Add n6 again"] {

@@ -61,7 +61,8 @@ fn basic_raft_has_no_captions_about_pre_votes_or_no_op_entries() {
           5.9 Votes for n5 are coming in. Each node gets one vote per term.
           8.8 n5 wins a majority and becomes leader of term 1.
          11.2 n5 sends regular heartbeats so that no one starts another election.
-    "#]].assert_eq(&transcript);
+    "#]]
+    .assert_eq(&transcript);
 }
 
 #[test]

@@ -363,7 +363,8 @@ fn the_why_command_rejects_an_unknown_subject() {
     let mut playground = playground_after_script("cluster 3 seed 5\nwait leader\n");
 
     let refused = playground.apply(Input::Console("why n2 mood".to_string())).unwrap_err();
-    expect!["line 1, column 8: expected one of term, vote, role, commit, entry, key, found `mood`"].assert_eq(&refused.to_string());
+    expect!["line 1, column 8: expected one of term, vote, role, commit, entry, key, found `mood`"]
+        .assert_eq(&refused.to_string());
 }
 
 /// The answer to any question in any script is causally closed and leads to roots.

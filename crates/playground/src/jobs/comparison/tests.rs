@@ -144,7 +144,10 @@ fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
     // The branches first differ when an election timer expires, which starts a pre-vote on ours and
     // an election on the other.
     expect!["n2's election timer expires after 181 ms, so it starts a pre-vote for term 2 (thesis §9.6)."].assert_eq(&ours.text.unwrap());
-    expect!["n2's election timer expires after 181 ms, so it starts an election for term 2 (§5.2)."].assert_eq(&theirs.text.unwrap());
+    expect![
+        "n2's election timer expires after 181 ms, so it starts an election for term 2 (§5.2)."
+    ]
+    .assert_eq(&theirs.text.unwrap());
     assert!(
         ours.at == theirs.at && ours.at > Time::from_micros(650_000),
         "long after the rule was switched"

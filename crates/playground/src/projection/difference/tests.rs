@@ -168,7 +168,8 @@ fn diverged_logs_are_listed_from_the_first_difference_and_truncated() {
         3 (term 1): set key1 lost
         4 (term 1): set key2 lost
         5 (term 1): set key3 lost
-        and 23 more"#]].assert_eq(own);
+        and 23 more"#]]
+    .assert_eq(own);
 }
 
 #[test]

@@ -258,7 +258,8 @@ fn undo_and_explanations_stop_where_history_was_dropped() {
         [
             "1. 0.000s This happened before the start of the saved history.",
         ]
-    "#]].assert_debug_eq(&lines);
+    "#]]
+    .assert_debug_eq(&lines);
 
     playground.apply_and_finish(Input::Undo).unwrap();
     assert_eq!(value_on(&save_and_reopen(&playground), 1).unwrap(), "Oslo");

@@ -223,7 +223,8 @@ fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
     run_command(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = finish_script(&mut playground).unwrap_err().to_string();
 
-    expect!["line 2: timed out after waiting 2s of cluster time for a leader: there is no leader"].assert_eq(&problem);
+    expect!["line 2: timed out after waiting 2s of cluster time for a leader: there is no leader"]
+        .assert_eq(&problem);
     assert_eq!(playground.now(), Time::from_micros(2_000_000));
     assert!(!playground.is_playing(), "it's paused again");
 }

@@ -68,7 +68,10 @@ fn a_step_mentions_the_leaders_new_entry_only_once() {
     });
     let text = remarks.find(|text| text.contains("sends it to its followers")).unwrap();
 
-    expect!["n3 receives `set taste sweet`. n3 appends entry 2 and sends it to its followers (§5.3)."].assert_eq(&text);
+    expect![
+        "n3 receives `set taste sweet`. n3 appends entry 2 and sends it to its followers (§5.3)."
+    ]
+    .assert_eq(&text);
     assert_eq!(text.matches(" appends ").count(), 1, "{text}");
 }
 

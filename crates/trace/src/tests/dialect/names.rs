@@ -187,12 +187,15 @@ fn a_mapping_can_disable_a_built_in_type_name() {
 fn an_invalid_mapping_is_rejected_with_the_reason() {
     let error_for = |mapping: &str| Dialect::read(mapping).expect_err(mapping);
 
-    expect!["the mapping is not valid JSON: key must be a string at line 2 column 11"].assert_eq(&error_for("{\n\"types\": {,}}"));
+    expect!["the mapping is not valid JSON: key must be a string at line 2 column 11"]
+        .assert_eq(&error_for("{\n\"types\": {,}}"));
     expect![[r#"the mapping must be an object, such as {"types": {"RequestVote": "elect"}, "fields": {"term": "epoch"}}"#]].assert_eq(&error_for("[]"));
     expect!["the mapping has an unknown key, `typs`. The valid keys are `types`, `fields`, and `first_index`"].assert_eq(&error_for(r#"{"typs": {}}"#));
     expect![[r#"`types` must be an object, as in {"types": {"RequestVote": "elect"}, "fields": {"term": "epoch"}}"#]].assert_eq(&error_for(r#"{"types": []}"#));
-    expect!["`types` assigns `a` to two different message types"].assert_eq(&error_for(r#"{"types": {"PreVote": "a", "RequestVote": "A"}}"#));
-    expect!["`term` must be a name or a list of names"].assert_eq(&error_for(r#"{"fields": {"term": [true]}}"#));
+    expect!["`types` assigns `a` to two different message types"]
+        .assert_eq(&error_for(r#"{"types": {"PreVote": "a", "RequestVote": "A"}}"#));
+    expect!["`term` must be a name or a list of names"]
+        .assert_eq(&error_for(r#"{"fields": {"term": [true]}}"#));
     expect!["`first_index` must be 0 or 1"].assert_eq(&error_for(r#"{"first_index": 2}"#));
 
     // These two errors list every valid key, so check only a part of each.

@@ -198,7 +198,8 @@ fn a_cluster_observed_through_its_api_is_shown_but_not_checked() {
         n1: it does not answer.
         You sent `get old` to n2.
         Read: `old = data`.
-    "#]].assert_eq(&event_log(&observation));
+    "#]]
+    .assert_eq(&event_log(&observation));
 }
 
 #[test]

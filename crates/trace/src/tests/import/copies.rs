@@ -107,6 +107,7 @@ fn a_term_that_a_pager_has_cut_is_not_used() {
 fn an_opened_log_has_import_notes_but_its_exported_trace_does_not() {
     let opened = Observation::of_file(&excerpt("consul-and-nomad.log")).expect("a log");
 
-    expect!["There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad"].assert_eq(&opened.notes()[0]);
+    expect!["There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad"]
+        .assert_eq(&opened.notes()[0]);
     assert!(Observation::of_file(&opened.text()).expect("a trace").notes().is_empty());
 }

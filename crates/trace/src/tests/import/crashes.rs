@@ -44,7 +44,8 @@ fn a_panic_about_lost_entries_is_explained_and_quoted_once() {
 
     let [crash] = imported.crashes()[..] else { panic!("{:?}", imported.crashes()) };
     expect!["n1: it crashes because it has lost entries that the leader believes it has: tocommit(70) is out of range [lastIndex(2)]. Was the raft log lost? (1.log, line 2)"].assert_eq(crash);
-    expect!["n1 was a follower in term 4. lost-entries stop"].assert_eq(&imported.phases().join("\n"));
+    expect!["n1 was a follower in term 4. lost-entries stop"]
+        .assert_eq(&imported.phases().join("\n"));
     assert_eq!(imported.import.understood, [3]);
 }
 

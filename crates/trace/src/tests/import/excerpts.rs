@@ -246,7 +246,8 @@ fn a_term_learned_before_its_election_reveals_a_time_zone_offset() {
             < imported.position_of("n2: it learns of a higher term from n1")
     );
     assert!(imported.cluster.now().as_millis() < 1_000);
-    expect!["n2's clock is behind, so Kvorum shifted its timestamps by about 14400 s."].assert_eq(&imported.notes());
+    expect!["n2's clock is behind, so Kvorum shifted its timestamps by about 14400 s."]
+        .assert_eq(&imported.notes());
 }
 
 #[test]
@@ -310,7 +311,8 @@ fn the_quorum_comes_from_a_member_list_rather_than_the_nodes_mentioned() {
     let log = excerpt("silent-leader.log");
     let unlisted = import_logs(&[&log]);
     assert_eq!(unlisted.names(), ["a1a1a1a1a1a1a1a1", "b2b2b2b2b2b2b2b2", "c3c3c3c3c3c3c3c3"]);
-    expect!["The list of members is unknown, so there may be more nodes. The quorum is unknown."].assert_eq(&unlisted.notes());
+    expect!["The list of members is unknown, so there may be more nodes. The quorum is unknown."]
+        .assert_eq(&unlisted.notes());
     assert_eq!(unlisted.observation().view().summary.members, 0, "the page shows no quorum then");
 
     // A candidate shows no vote count either.

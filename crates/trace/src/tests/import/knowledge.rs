@@ -62,7 +62,8 @@ fn a_denied_vote_reveals_the_new_leader_without_claiming_an_outage() {
     let imported = import_logs(&[excerpt("refused-vote.log")]);
     let changes = LeaderHistory::of(&imported.observation()).changes;
 
-    expect!["n2 has taken over from n1 by now; the time without a leader is unknown."].assert_eq(&changes[0].to_string());
+    expect!["n2 has taken over from n1 by now; the time without a leader is unknown."]
+        .assert_eq(&changes[0].to_string());
     assert_eq!(changes[0].at.as_millis(), 3_000);
     assert!(changes.iter().all(|change| change.leaderless.is_none()), "{changes:?}");
     expect!["n1 followed n2. refusal"].assert_eq(&imported.phases()[2]);
@@ -194,7 +195,8 @@ fn a_follower_losing_its_leader_does_not_prove_that_the_leader_stepped_down() {
     let lost =
         import_logs(&[etcd_log(&["00:00.0 raft.node: a lost leader b at term 7"])]).changes();
 
-    expect!["n1 has lost its leader, n2, and Kvorum found no new one. ? why a node gave up on n2"].assert_eq(&lost[0]);
+    expect!["n1 has lost its leader, n2, and Kvorum found no new one. ? why a node gave up on n2"]
+        .assert_eq(&lost[0]);
 }
 
 #[test]
@@ -246,7 +248,10 @@ fn lines_with_the_same_whole_second_timestamp_give_no_outage_duration() {
         "00:07 ab became leader at term 2",
     ])]);
 
-    expect!["n1 becomes the leader in term 2. n1 timeout, ? which node, if any, was the previous leader"].assert_eq(&imported.changes()[0]);
+    expect![
+        "n1 becomes the leader in term 2. n1 timeout, ? which node, if any, was the previous leader"
+    ]
+    .assert_eq(&imported.changes()[0]);
 }
 
 #[test]
@@ -257,11 +262,13 @@ fn a_line_belongs_to_the_role_in_which_it_was_written() {
         "00:07.5 ab became candidate at term 2",
         "00:07.5 ab became leader at term 2",
     ]);
-    expect!["n1 acted as the leader in term 2."].assert_eq(&import_logs(&[won_at_once]).phases()[1]);
+    expect!["n1 acted as the leader in term 2."]
+        .assert_eq(&import_logs(&[won_at_once]).phases()[1]);
 
     // Only a leader logs "Failed to contact", and the earlier denial isn't part of that phase.
     let lines = ["Rejecting vote from 192.0.2.2:1 since", "Failed to contact 192.0.2.2:1 in 3s"];
-    expect!["n1 acted as the leader; it failed to reach n2. lost-peer"].assert_eq(&import_logs(&[hashicorp_log("", &lines)]).phases()[1]);
+    expect!["n1 acted as the leader; it failed to reach n2. lost-peer"]
+        .assert_eq(&import_logs(&[hashicorp_log("", &lines)]).phases()[1]);
 }
 
 #[test]
@@ -332,7 +339,8 @@ fn a_leader_known_by_name_and_later_by_address_is_not_reported_as_replaced() {
     let changes =
         import_logs(&[announced.to_string() + &hashicorp_log("", &[FOLLOWS, denies_vote])])
             .changes();
-    expect!["n2 has been elected by now. ? which node, if any, was the previous leader"].assert_eq(&changes[1]);
+    expect!["n2 has been elected by now. ? which node, if any, was the previous leader"]
+        .assert_eq(&changes[1]);
 }
 
 #[test]

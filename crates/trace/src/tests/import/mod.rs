@@ -1,6 +1,7 @@
 //! Reading the logs and traces of other systems. A healthy cluster must never get a violation.
 //!
-//! The sample logs are in `tests/library/readers/samples`, because the manual gives users that path.
+//! The sample logs are in `tests/library/readers/samples`, because the manual gives users that
+//! path.
 
 mod copies;
 mod crashes;

@@ -62,7 +62,8 @@ fn announcing_an_already_known_leader_adds_no_change_or_node() {
 fn an_outage_is_measured_only_if_a_later_line_shows_that_it_continued() {
     // Without the announcement, n1 logs nothing about a leader after stepping down.
     let log = without_lines_containing(&excerpt("announced-leader.log"), "payload");
-    expect!["n1 is no longer the leader, and Kvorum found no new leader. n1 no-quorum"].assert_eq(&import_logs(&[&log]).changes().join("\n"));
+    expect!["n1 is no longer the leader, and Kvorum found no new leader. n1 no-quorum"]
+        .assert_eq(&import_logs(&[&log]).changes().join("\n"));
 
     // A timeout 3 s later with an empty `last-leader` shows that it still had none.
     let timeout =

@@ -56,15 +56,18 @@ fn each_course_test_is_a_run_and_the_worst_one_is_selected() {
 
     // If nothing went wrong, the last run is selected.
     import_logs(&[first.clone() + &last]).assert_no_violations();
-    expect!["There are 2 runs. This is run 2, from 1.log, line 10: Test (3A): last ..."].assert_eq(&note(first.clone() + &last));
+    expect!["There are 2 runs. This is run 2, from 1.log, line 10: Test (3A): last ..."]
+        .assert_eq(&note(first.clone() + &last));
 
     // A failed test takes priority.
     let failed = first.clone() + "--- FAIL: TestFirst3A (2.51s)\n";
-    expect!["There are 2 runs. This is run 1, from 1.log, line 1: Test (3A): first ..."].assert_eq(&note(failed.clone() + &last));
+    expect!["There are 2 runs. This is run 1, from 1.log, line 1: Test (3A): first ..."]
+        .assert_eq(&note(failed.clone() + &last));
 
     // A violation, here a second leader of term 1, takes priority over a failed test.
     let broken = course_test_log("broken", 0) + "003200 LEAD S1 Achieved majority for T:1\n";
-    expect!["There are 3 runs. This is run 2, from 1.log, line 11: Test (3A): broken ..."].assert_eq(&note(failed + &broken + &last));
+    expect!["There are 3 runs. This is run 2, from 1.log, line 11: Test (3A): broken ..."]
+        .assert_eq(&note(failed + &broken + &last));
 
     // An explicit choice overrides the default, if that run exists.
     let run = |run| try_import(&[first.clone() + &last], &Options { run, ..Options::default() });
@@ -195,5 +198,8 @@ fn the_first_line_that_exceeds_the_node_limit_is_rejected() {
     let log: String = (1..=60).map(|node| format!("node-{node} leads {node}\n")).collect();
     let why = import_with_table("leader {node} leads {term}", &[&log]).err().unwrap().to_string();
 
-    expect!["1.log, line 52: Kvorum can show at most 51 nodes, and `node-52` would exceed that limit"].assert_eq(&why);
+    expect![
+        "1.log, line 52: Kvorum can show at most 51 nodes, and `node-52` would exceed that limit"
+    ]
+    .assert_eq(&why);
 }

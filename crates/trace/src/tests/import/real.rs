@@ -148,7 +148,8 @@ fn a_clock_in_another_zone_is_corrected() {
 
     let [note] = &imported.import.notes[..] else { panic!("{:?}", imported.import.notes) };
 
-    expect!["n2's clock is behind, so Kvorum shifted its timestamps by about 7199 s."].assert_eq(note);
+    expect!["n2's clock is behind, so Kvorum shifted its timestamps by about 7199 s."]
+        .assert_eq(note);
 }
 
 #[test]

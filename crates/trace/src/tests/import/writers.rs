@@ -91,7 +91,8 @@ fn etcd_lines_without_a_node_id_are_attributed_to_their_hosts() {
 fn a_lost_peer_is_reported_even_if_the_line_has_no_node_id() {
     let lost = import_logs(&[etcd_log(&["00:00.0 rafthttp: peer b became inactive"])]);
 
-    expect!["n1 had an unknown role; it failed to reach n2. lost-peer"].assert_eq(&lost.phases().join("\n"));
+    expect!["n1 had an unknown role; it failed to reach n2. lost-peer"]
+        .assert_eq(&lost.phases().join("\n"));
 }
 
 #[test]

@@ -65,7 +65,8 @@ fn a_variant_that_doesnt_belong_to_the_name_is_flagged() {
 
     expect!["these answers (6 of 8 correct) are for a different variant than the one for this student's name"].assert_eq(&flag_reason(renamed));
     expect!["these answers (0 of 8 correct) are for a different variant than the one for this student's name"].assert_eq(&flag_reason(reseeded));
-    expect!["this practice submission (8 of 8 correct) doesn't include a name"].assert_eq(&flag_reason(unnamed));
+    expect!["this practice submission (8 of 8 correct) doesn't include a name"]
+        .assert_eq(&flag_reason(unnamed));
 }
 
 #[test]
@@ -93,7 +94,8 @@ fn a_set_that_wasnt_assigned_is_flagged() {
     expect![[r#"
         this isn't the practice set that was assigned
         this isn't the practice set that was assigned
-        this isn't the practice set that was assigned"#]].assert_eq(&reasons.join("\n"));
+        this isn't the practice set that was assigned"#]]
+    .assert_eq(&reasons.join("\n"));
 }
 
 #[test]
@@ -123,7 +125,8 @@ fn an_unknown_version_or_too_many_problems_is_rejected_with_a_reason() {
     });
     expect![[r#"
         this practice set needs version 3 of the problem generator; try a newer release of Kvorum
-        the ID of the practice set `practice-2-7-4000000-523478` is invalid"#]].assert_eq(&errors.join("\n"));
+        the ID of the practice set `practice-2-7-4000000-523478` is invalid"#]]
+    .assert_eq(&errors.join("\n"));
 }
 
 #[test]
@@ -183,7 +186,8 @@ fn handing_in_another_students_variant_is_flagged_or_marked_as_a_copy() {
         .map(|row| (correct_count(row), row.same_as.as_deref().unwrap_or_default()))
         .collect();
     assert_eq!(marks, [(None, "t.csv:4"), (Some(8), "t.csv:4"), (Some(8), "")]);
-    expect!["these answers (8 of 8 correct) are for the variant of someone named “Ada Okafor”"].assert_eq(&rows[0].reason());
+    expect!["these answers (8 of 8 correct) are for the variant of someone named “Ada Okafor”"]
+        .assert_eq(&rows[0].reason());
     assert_eq!(rows[1].likeness().unwrap(), "the same variant as t.csv:4");
 
     let json =

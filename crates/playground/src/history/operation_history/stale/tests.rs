@@ -61,7 +61,8 @@ fn the_caption_says_that_a_read_was_stale() {
             "You read `x = a`. That's stale, because `b` was already acknowledged.",
             "Read: `x = a`. That's stale, because `b` was already acknowledged.",
         ]
-    "#]].assert_debug_eq(&captions);
+    "#]]
+    .assert_debug_eq(&captions);
 }
 
 #[test]

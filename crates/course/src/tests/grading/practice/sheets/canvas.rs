@@ -139,7 +139,8 @@ fn replacing_a_grade_causes_a_warning() {
     let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}Ada Okafor,11,,,A,0.25\n"));
-    expect!["The grade for okaforada (11) in row 2 was changed from 1.00 to 0.25."].assert_eq(&filled.warnings.join("\n"));
+    expect!["The grade for okaforada (11) in row 2 was changed from 1.00 to 0.25."]
+        .assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

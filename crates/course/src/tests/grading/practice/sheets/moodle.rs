@@ -113,7 +113,8 @@ fn groups_that_share_a_file_name_get_no_grade() {
 
     expect![[r#"
         AB (17) could belong in rows 2 and 3, so their grade of 1 wasn't entered.
-        No grade was entered for 2 students in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
+        No grade was entered for 2 students in the sheet."#]]
+    .assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]

@@ -106,7 +106,8 @@ fn rows_are_numbered_as_in_a_spreadsheet() {
     // cell do not.
     expect![[r#"
         The grade for okaforada (11) in row 6 was changed from 1 to 0.25.
-        No grade was entered for 1 student in the sheet."#]].assert_eq(&filled.warnings.join("\n"));
+        No grade was entered for 1 student in the sheet."#]]
+    .assert_eq(&filled.warnings.join("\n"));
 }
 
 #[test]
