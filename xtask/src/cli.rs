@@ -58,6 +58,20 @@ enum Command {
         skip: Vec<String>,
     },
     /// Build `kvorum` for Windows, run it under Wine, and compare its output with the Linux build
+    ///
+    /// This command works only on Linux. It exercises the code that's specific to Windows, but Wine
+    /// still uses Linux's file system and network, so passing can't show:
+    ///
+    /// - Whether the code respects Windows' mandatory file locks, which also block reads.
+    ///
+    /// - Whether synced writes and renamed files survive a power failure on NTFS, or what happens
+    ///   when a virus scanner has a file open.
+    ///
+    /// - How Windows shares a port between programs, or what its firewall allows.
+    ///
+    /// - How PowerShell and the Windows console handle encodings and Ctrl-C.
+    ///
+    /// Tests marked `#[cfg(unix)]`, such as the ones for symbolic links, are left out.
     Windows(windows::Options),
     /// Run the speed and size benchmarks, and save the results to target/bench.json
     #[command(after_help = bench::STARTUP_RESULTS_HELP)]
