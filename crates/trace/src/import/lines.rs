@@ -67,6 +67,8 @@ pub(super) fn truncated_first_line(text: &str) -> Option<usize> {
 /// The evidence is that the line's ending appears earlier in the text, but only as the start of
 /// something longer. For example, the text ends in `peer=10.0`, and other lines have
 /// `peer=10.0.0.2`.
+///
+/// A complete line is mistaken for a truncated one if its ending happens to fit this description.
 pub(super) fn truncated_last_line(text: &str) -> Option<usize> {
     let text = text.trim_end();
     let mut spaces = text.rmatch_indices(' ').map(|(position, _)| position);

@@ -6,6 +6,10 @@
 //! node can find a leader without logging it, and lines may be missing. We therefore count time as
 //! leaderless only while the node keeps logging evidence of it. After too long a silence, the next
 //! such line starts a new phase.
+//!
+//! The allowed silence depends on what the node would have logged. A candidate logs each timeout,
+//! and an etcd follower logs its new leader. A hashicorp/raft follower finds its leader silently,
+//! so its time as a follower counts only if its next timeout says that it had no leader.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -5,6 +5,10 @@
 //! idle follower, isn't. So we estimate when the leader was lost, take the nearest line of each
 //! symptom, and keep it if its kind and its node fit. That's evidence, but not proof.
 //!
+//! In general, a line has to come from the old leader or a candidate, or be about the old leader.
+//! It can be written up to `CAUSE_WINDOW` before the leader was lost. A slow write or a late
+//! heartbeat must also have begun before the election, and can't have ended long before it.
+//!
 //! Some causes are logged only after the election. A node reports a slow write when the write
 //! finishes, and a crash when it restarts. Those lines are added to the change afterward.
 

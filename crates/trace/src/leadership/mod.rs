@@ -16,6 +16,11 @@
 //! `new_leader.rs` decides that the leader has changed, and `causes.rs` selects the timeout as a
 //! cause. The change stays open until the next one, so the slow write can still be added to it.
 //! Meanwhile, `beliefs.rs` tracks what each node knew, which shows that n2 had no leader for 0.2 s.
+//!
+//! We say that the whole cluster had no leader only if one leadership ends and a node wins the very
+//! next term. In any other case, a node whose log is missing could have been the leader in between,
+//! so we report how long one node went without a leader. A candidate doesn't prove an outage
+//! either, because it may be cut off from a healthy leader.
 
 pub(crate) mod beliefs;
 mod causes;

@@ -2,6 +2,9 @@
 //!
 //! When a node receives a response with a higher term, it logs the sender as that term's leader.
 //! The sender may never have been the leader, so we remove the claim.
+//!
+//! This applies to logs from every version of etcd. The claim is kept if the node logged the loss
+//! of its leader in a separate line between the response and the claim.
 
 use std::collections::BTreeMap;
 

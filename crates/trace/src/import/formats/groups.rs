@@ -4,6 +4,12 @@
 //! the same IDs. Reading them as one cluster would produce false violations, such as two leaders in
 //! a term. Ideally, each line names its group, as in `shard=7`. Otherwise, we look for signs that
 //! an ID is shared, but only for small IDs (below 256), which are the ones that groups reuse.
+//!
+//! There are three such signs:
+//!
+//! * Two containers or hosts use the same ID. Each of them becomes a separate run.
+//! * An ID's term decreases from one file to the next. Each file becomes a separate run.
+//! * An ID goes from leader to candidate within a second. Its lines are displayed but not checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -8,6 +8,10 @@
 //!
 //! Start at [`Identities::infer`], which lists the steps. A node is represented by the first
 //! address that was seen for it. If a name could refer to several nodes, we ignore it.
+//!
+//! A node without a log of its own still appears in the trace if other nodes mention its address.
+//! It's left out if they mention it only by ID, or if it might be a writer whose address we
+//! couldn't determine, because one node could otherwise appear as two.
 
 use std::collections::{BTreeMap, BTreeSet};
 

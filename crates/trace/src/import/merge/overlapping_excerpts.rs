@@ -4,6 +4,8 @@
 //! For example, if someone pastes lines 1 to 50 and then lines 40 to 90, the node's term seems to
 //! decrease at the seam, which would be reported as a violation. The repair finds seams by looking
 //! for a time or term that goes back. It drops the repeated lines, and then sorts the excerpts.
+//!
+//! If the timestamps have only whole seconds, overlapping logs may still end up in the wrong order.
 
 use std::collections::BTreeSet;
 

@@ -2,6 +2,10 @@
 //!
 //! Logs rarely say who the original members were. So every node is assumed to be one, unless it
 //! first appears after an election and there's evidence that it joined then.
+//!
+//! For a server's logs, the quorum size stays unknown until we know all the voters. They come from
+//! a line that lists them, or from an etcd candidate's vote requests, provided that the candidate's
+//! log continues past those requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
