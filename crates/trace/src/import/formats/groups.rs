@@ -5,11 +5,10 @@
 //! a term. Ideally, each line names its group, as in `shard=7`. Otherwise, we look for signs that
 //! an ID is shared, but only for small IDs (below 256), which are the ones that groups reuse.
 //!
-//! There are three such signs:
-//!
-//! * Two containers or hosts use the same ID. Each of them becomes a separate run.
-//! * An ID's term decreases from one file to the next. Each file becomes a separate run.
-//! * An ID goes from leader to candidate within a second. Its lines are displayed but not checked.
+//! If two containers or hosts use the same ID, or if an ID's term decreases from one file to the
+//! next, each container or host becomes a separate run. Lines that name neither are grouped by
+//! file. If an ID goes from leader to candidate within a second, we can't separate its groups, so
+//! its lines are displayed but not checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
