@@ -2,6 +2,11 @@
 //!
 //! While the app is open, each choice is an attribute of the root element, where CSS can read it.
 //! It's also saved in local storage if possible. Links never include preferences.
+//!
+//! # Adding a setting
+//!
+//! Define a `Preference` and add it to `ALL`, which gives it a row in the settings dialog. Then
+//! read the preference wherever it should take effect.
 
 use kvorum_playground::Speed;
 use web_sys::Element;

@@ -1,4 +1,6 @@
 //! The contents of the *Explore* dialog. The command palette offers the same items.
+//!
+//! To add a topic, add a variant to `Topic` and list it in `Topic::ALL`.
 
 use kvorum_course::{COUNTEREXAMPLES, EXERCISES, Entry, INCIDENTS, PROTOCOLS, ThumbnailScene};
 

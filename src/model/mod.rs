@@ -22,6 +22,17 @@
 //! Starting a new run resets the first two to `Origin::Own` and `Activity::Free`. `RunOwner` is
 //! separate from `Origin` because a tab can display a trace while it continues to run the server's
 //! cluster.
+//!
+//! # Adding state
+//!
+//! 1. Add a field or variant to the model, and update it in response to an `Event`.
+//! 2. If the browser needs to do something as a result, return an `Effect` and handle it in
+//!    `src/app/runtime/mod.rs`. Both `Event` and `Effect` are defined in `event.rs`.
+//! 3. Add a step that triggers your event to the tests in `src/tests/model/`, which run user
+//!    actions in random order.
+//!
+//! If the state belongs to a single feature and doesn't decide which run is shown, let that feature
+//! own it instead (see "How a feature owns its state" in `ARCHITECTURE.md`).
 
 pub(crate) mod class;
 pub(crate) mod editor;

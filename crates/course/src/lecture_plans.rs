@@ -1,4 +1,7 @@
 //! Ready-made lecture plans, which schedule lessons, challenges, free play, and homework.
+//!
+//! To add a plan, list it in `LECTURE_PLANS`. The presenter's remote, which steps through a plan,
+//! is handled by the app's `src/model/guide/lecture.rs`.
 
 use crate::catalog::Entry;
 use crate::course_file::lesson::Slug;

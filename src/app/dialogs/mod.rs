@@ -1,4 +1,10 @@
 //! Renders the app's dialogs.
+//!
+//! # Adding a dialog
+//!
+//! Add a variant to the `Dialog` enum in `src/model/layout/panels.rs`. Write a component that wraps
+//! its contents in `ui::widgets::dialog::Dialog`, and render it from `temporary_dialog`. If it has
+//! to keep its state while it's closed, render it from `dialogs` instead.
 
 pub(crate) mod confirmation;
 mod help;

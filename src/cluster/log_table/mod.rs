@@ -7,6 +7,12 @@
 //!
 //! With many nodes, only the visible rows and a few around them are rendered, because fifty logs
 //! have thousands of entries and a browser is slow to lay them out.
+//!
+//! # Changing the table
+//!
+//! The markup is in this module, and the styles are in the `log-*.css` files in `styles/cluster/`.
+//! To change which columns the table shows, edit `crates/render/src/content/log_table/`. The code
+//! in `crates/render/src/geometry/log_panel.rs` decides where the table fits on the screen.
 
 mod legend;
 mod logs;

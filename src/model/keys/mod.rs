@@ -2,6 +2,12 @@
 //!
 //! The default keys are defined in one table so that the dialogs that list them always agree with
 //! the listener that handles them.
+//!
+//! # Adding a shortcut
+//!
+//! Add a `Shortcut` variant and a `KEYS` entry, and handle the shortcut in `shortcuts.rs`. To help
+//! people find it in the command palette, add search terms to `shortcut_synonyms` in
+//! `src/app/commands/list.rs`.
 
 pub(crate) mod keymap;
 pub(crate) mod press;

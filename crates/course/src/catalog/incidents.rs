@@ -1,7 +1,7 @@
 //! Publicly reported failures of Raft systems, recreated by the scripts in `content/incidents/`.
 //!
 //! Each script starts with a title and with fields such as `# Rule: no-op`, which are listed in
-//! `docs/dev/recipes.md`. The script passes as written, and shows the failure once the rules that
+//! `content/README.md`. The script passes as written, and shows the failure once the rules that
 //! it names are turned off. The app runs the incident's story rather than this script.
 
 use kvorum_raft::Rule;

@@ -6,6 +6,15 @@
 //!
 //! The parsers count columns from the start of the text that they're given. Their callers use
 //! [`shift_column`] to turn those into columns of the whole line.
+//!
+//! # Adding a directive
+//!
+//! 1. Add the directive to `DIRECTIVES`, and handle it in the lesson parser in `mod.rs`, or in
+//!    `challenge.rs` if it's for challenges.
+//! 2. Update this crate's `walkthrough/mod.rs` so that the directive is preserved when a teacher
+//!    edits and saves a walkthrough.
+//! 3. Add it to the table of directives in `docs/reference/lessons.md`. A test checks that every
+//!    directive is listed there.
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;

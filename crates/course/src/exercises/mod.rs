@@ -7,6 +7,26 @@
 //!
 //! An [`ExerciseProgram`] puts a student's program through many short trials of the scenario and
 //! returns a [`Verdict`]. If it fails, `clues/` guesses why. `similarity.rs` compares programs.
+//!
+//! # Changing an exercise
+//!
+//! All of the starter code and solutions are generated from the three programs in
+//! `content/programs/stages/`, using the `//#` markers that `versions.rs` explains. Version `9`
+//! must be identical to `content/programs/raft.js`. Kvorum works out which lines a student changed
+//! by comparing their program with the starter code that they began with, so if you move code from
+//! one exercise to another, keep its original range in the marker.
+//!
+//! Changing a scenario can change the verdict on existing submissions, so always add new faults
+//! after the existing ones. Then run `cargo xtask mutations stages` to check the grading.
+//!
+//! # Adding an exercise
+//!
+//! 1. Add the starter code and solution to a program in `content/programs/stages/`.
+//! 2. Describe the exercise in `EXERCISES` in `table.rs`. The public library exports that array, so
+//!    first read "Released types" in `docs/dev/recipes.md`.
+//! 3. In `scenarios.rs`, choose the faults that its tests will inject.
+//! 4. Add a script to `EXERCISE_SCRIPTS` in this crate's `thumbnails.rs`. Kvorum runs this script
+//!    to create the exercise's thumbnail.
 
 mod clues;
 mod runner;

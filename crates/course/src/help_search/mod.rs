@@ -2,6 +2,9 @@
 //! student's question. The index is built from those texts, so new ones are found automatically.
 //!
 //! `words.rs` turns text into tokens, and `index.rs` uses the tokens to rank the passages.
+//!
+//! The search matches words rather than meanings. It doesn't use an embedding model, because even a
+//! small one such as all-MiniLM-L6-v2 is several times the size of the app.
 
 pub(crate) mod faq;
 mod index;

@@ -1,6 +1,15 @@
 //! Describes the protocols that Kvorum compares with Raft. Each has a program, a lesson, and a
 //! classic failure that the search can find. `comparison.rs` runs the same experiments on all of
 //! them.
+//!
+//! # Adding a protocol
+//!
+//! Implement the protocol as a program in `content/programs/protocols/`. Add it to `EXAMPLES` in
+//! `crates/script/src/examples/mod.rs` and to `PROTOCOLS` in this file. Then write a lesson with
+//! the same name as the program.
+//!
+//! The public library exports both arrays, so read "Released types" in `docs/dev/recipes.md` before
+//! you change their lengths.
 
 mod comparison;
 

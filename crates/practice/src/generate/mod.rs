@@ -6,6 +6,12 @@
 //!
 //! The order of the scenarios and of every random draw is part of the generator's version. So are
 //! the functions in `analysis.rs` and the wrong solvers that `logs.rs` uses to select its logs.
+//!
+//! # Adding a scenario
+//!
+//! Add the scenario to the end of the list for its kind of problem. A new scenario changes which
+//! problems a set contains, so it requires a new `VERSION` in `lib.rs`, and you must keep the old
+//! versions working. To do that, make `scenario_count` return the old counts for them.
 
 mod append;
 mod capture;

@@ -2,6 +2,9 @@
 //!
 //! A problem is instructive if one of these solvers gets it wrong, and a student who gives the same
 //! wrong answer probably holds that belief.
+//!
+//! To add a misconception, list it in this file after the others of its kind, and write its solver
+//! in `messages.rs` or `logs.rs`.
 
 mod logs;
 mod messages;

@@ -1,5 +1,12 @@
 //! The table of commands. It supplies the text of `help`, the words for completion, and each
 //! command's parser.
+//!
+//! # Adding a command
+//!
+//! Add the command to `GRAMMAR`, and write its parser in `parse/`. If the command is shorthand for
+//! existing actions, the parser can pass them to `combined_command` and return the result. Test the
+//! command with a script in `tests/data/scripts/`. If the existing `Command` variants can't express
+//! it, see "Add another kind of script statement" in `docs/dev/recipes.md`.
 
 use kvorum_sim::cluster::{Action, MessageAction, Status};
 use winnow::prelude::ModalResult;

@@ -8,6 +8,12 @@
 //! A run shouldn't spend all its time waiting, so a scenario that waited in vain is followed by a
 //! random one, and any fault that's still missing at the end gets extra time. A plan can also
 //! replace the scenarios with Maelstrom's partitions, which are in `periodic.rs`.
+//!
+//! # Adding a scenario
+//!
+//! List the scenario in `TARGETED_SCENARIOS` or `RANDOM_SCENARIOS`. If simulated runs need the same
+//! actions, put those actions in `crates/search/src/faults/scenarios.rs` so that they can be
+//! shared.
 
 mod elections;
 mod periodic;

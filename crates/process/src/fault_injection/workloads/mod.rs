@@ -1,4 +1,11 @@
 //! Maelstrom's workloads, which define the requests that clients send and the correct responses.
+//!
+//! # Adding a workload
+//!
+//! Implement the `Checker` trait from `checker.rs`. Add a `Workload` variant, and handle it in
+//! `Workload::names` and `WorkloadState::new`. Then add the workload's name to `OTHER_PROPERTIES`
+//! in `crates/trace/src/checks/external.rs`. Don't put it last, because the last entry is the
+//! fallback for unknown names.
 
 mod broadcast;
 pub(super) mod checker;

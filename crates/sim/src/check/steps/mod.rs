@@ -12,6 +12,12 @@
 //! (see `modules.rs`).
 //!
 //! Start with `Steps::observe`, and then read `detect.rs`, which runs the individual checks.
+//!
+//! # Detecting a new kind of step
+//!
+//! Add a `Misstep` variant in `misstep.rs`, along with a description and a reference to the paper,
+//! and implement the check in this module. Then test it by adding a mistake to
+//! `content/programs/mistakes.json`, whose fields are listed in `content/README.md`.
 
 mod answers;
 mod applied;

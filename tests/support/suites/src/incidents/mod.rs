@@ -1,7 +1,7 @@
 //! Loads the scripts in `content/incidents/`, and decides which Raft implementations can run them.
 //!
 //! A script begins with its title, followed by header fields such as `# Rule: no-op`.
-//! `docs/dev/recipes.md` lists the fields.
+//! `content/README.md` lists the fields.
 
 pub mod real;
 
