@@ -48,8 +48,8 @@ fn markdown_table(entries: &[Entry]) -> String {
         let file = CourseFile::parse(entry.text).expect("a valid course file");
         let chapter = file.heading().chapter.as_heading();
         let (title, id, effort) = (entry.title(), entry.id, entry.effort());
-        format!("| {chapter} | {title} | `{id}` | {effort} | {} |\n", entry.about())
+        format!("| {chapter} | {title} | `{id}` | {effort} |\n")
     };
-    let header = "| Chapter | Title | ID | Effort | Description |\n|---|---|---|---|---|\n";
+    let header = "| Chapter | Title | ID | Effort |\n|---|---|---|---|\n";
     header.to_string() + &entries.iter().map(row).collect::<String>()
 }
