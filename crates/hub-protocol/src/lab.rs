@@ -1,15 +1,19 @@
 //! The build status of a Go lab under `kvorum nodes FOLDER`. The app requests it over HTTP, because
 //! any tab can follow the lab, not just the host of the live run.
+//!
+//! The server provides these routes only when it's serving the user's own machine, because a module
+//! contains source code that shouldn't be shared with a class.
 
 use std::fmt;
 
 use kvorum_sim::program::module::{ModuleRef, Part};
 
 /// `GET /lab?after=VERSION` responds with the [`LabStatus`] once its [version](LabStatus::version)
-/// differs from `VERSION`.
+/// differs from `VERSION`. If nothing changes for 20 seconds, it responds with the same status.
 pub const LAB_PATH: &str = "/lab";
 
-/// `GET /modules/DIGEST` responds with a module's file.
+/// `GET /modules/DIGEST` responds with the file of a module that was built on this machine. Both
+/// `kvorum nodes` and `kvorum open` provide this route.
 pub const MODULES_PATH: &str = "/modules";
 
 /// A module's runtime keeps only a dozen nodes running, so a larger cluster would have to restart

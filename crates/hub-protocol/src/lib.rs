@@ -2,7 +2,8 @@
 //!
 //! This crate defines the messages and their limits. It also builds the responses to HTTP requests,
 //! since either side may be running the cluster when a request arrives. It does no I/O, which is
-//! left to `kvorum_server` on the server and to `src/features/class` in the app.
+//! left to `kvorum_server` on the server and to `src/features/class` in the app. To talk to Kvorum
+//! from another program, use the HTTP API in `docs/reference/http.md` instead.
 //!
 //! In the code, the server is called the *hub* and a browser tab is a *page*. The server has one
 //! shared simulation, the *live run*. A tab that runs this simulation is the *host*, and if there's
@@ -14,7 +15,7 @@
 //!
 //! # Where things are
 //!
-//! - `messages/` defines the messages and their encoding, and `limits.rs` lists their limits.
+//! - `messages/` defines the messages and their encoding, and [`LIMITS`] lists their limits.
 //! - `requests/` responds to HTTP clients and to the participants in a class.
 //! - `run/` describes changes to a run so that others can follow it.
 //! - `class/` defines the state of a class and its questions.
@@ -78,9 +79,8 @@
 //! # Watching a real cluster
 //!
 //! The server sends everything it observes as lines of a trace, and the tab sends commands in the
-//! script language. These messages are defined in `crates/trace/src/format/mod.rs`.
-//!
-//! See `docs/reference/hub-messages.md` for the limits and for examples of encoded messages.
+//! script language. These messages, `FromObserver` and a separate `FromPage`, are defined in
+//! `crates/trace/src/format/mod.rs`.
 
 mod class;
 mod following;

@@ -122,14 +122,17 @@ fn the_format_reference_is_up_to_date() {
         start: LinkStart::Beginning,
         ..bookmark
     };
+    // The document shows only the lines that this link adds to the previous example.
+    let introduced_text = unpack(&introduced.to_fragment(), "run=");
+    let added_lines: Vec<&str> =
+        introduced_text.lines().filter(|line| !unpacked.contains(*line)).collect();
 
-    let sections: [Section; 12] = [
+    let sections: [Section; 11] = [
         ("recording", block("text", &recording)),
         ("file", block("text", &file)),
-        ("position", type_tables("crates/hub-protocol/src/run/update/mod.rs", &["Position"])),
         ("link", block("text", &link)),
         ("unpacked", block("text", &unpacked)),
-        ("introduced", block("text", &unpack(&introduced.to_fragment(), "run="))),
+        ("introduced", block("text", &added_lines.join("\n"))),
         ("assignment", block("text", &unpack(&assignment, "assignment="))),
         ("answer", block("text", &unpack(&answer, "answer="))),
         ("limits", run_limits()),

@@ -1,55 +1,56 @@
 //! `docs/reference/http.md`: example requests with their real answers, and the limits.
-//! `docs/reference/hub-messages.md`: example messages with their bytes, and the limits.
+//! This module also checks the bytes of the messages between the app and the server.
 
 use std::fmt::Debug;
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    FromHub, FromPage, FromParticipant, Gateway, LIMITS, Limits, MAX_STORE_BYTES, MAX_STORE_KEYS,
-    Message, OfferedRun, StoreRequest, ToParticipant,
+    FromHub, FromPage, FromParticipant, Gateway, LIMITS, MAX_STORE_BYTES, MAX_STORE_KEYS, Message,
+    OfferedRun, StoreRequest, ToParticipant,
 };
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::store::{Key, Value};
 use kvorum_script::CurlAnswer;
 use serde::de::DeserializeOwned;
 
-use super::{Section, assert_up_to_date};
-use crate::files::read;
+use super::assert_up_to_date;
 use crate::markdown::{code, table};
 use crate::playground::apply;
-use crate::source::limits_table;
-
-const MESSAGE_REFERENCE: &str = "docs/reference/hub-messages.md";
+use crate::source::items;
 
 #[test]
 fn the_http_reference_is_up_to_date() {
-    let [http_limits, _] = limit_tables();
-    let limits = format!(
-        "{http_limits}\n| The size of a key, in bytes. A key can't be empty. | {} |\n\
-        | The size of a value, in bytes. | {} |\n\
-        | The number of keys in the store. | {MAX_STORE_KEYS} |\n\
-        | The total size of all keys and values, in bytes. | {MAX_STORE_BYTES} |",
-        Key::MAX_BYTES,
-        Value::MAX_BYTES
-    );
-
-    let sections = [("terminal", example_requests()), ("limits", limits)];
+    let sections = [("terminal", example_requests()), ("limits", http_limits())];
     assert_up_to_date("docs/reference/http.md", &sections);
 }
 
+/// A tab and a server from different releases have to understand each other. `wire_order.rs` checks
+/// the order of the variants, but it can't see a change to the fields inside one.
 #[test]
-fn the_message_reference_is_up_to_date_and_its_examples_decode() {
-    let [_, message_limits] = limit_tables();
-    let sections: [Section; 4] = [
-        ("bytes", annotated_message()),
-        ("examples", example_messages()),
-        ("limits", message_limits),
-        ("version", format!("The current protocol version is {}.", kvorum_hub_protocol::VERSION)),
-    ];
-    assert_up_to_date(MESSAGE_REFERENCE, &sections);
+fn released_messages_keep_their_encoding() {
+    let offer = FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() };
+    assert_encoding(&offer, &[2, 0, 0, 0, 0]);
+    assert_encoding(&FromHub::Hosted, &[2, 0, 1]);
 
-    // This reads the document, so it has to wait until the sections have been regenerated.
-    assert_example_messages_decode();
+    let join = FromParticipant::Join { id: "7f3a".into(), name: "Ada".into(), client: None };
+    assert_encoding(&join, b"\x02\x00\x00\x047f3a\x03Ada\x00");
+    assert_encoding(&ToParticipant::Welcome { client: Some(1) }, &[2, 0, 0, 1, 1]);
+
+    let request = FromParticipant::Request("delete color".to_string());
+    assert_encoding(&request, b"\x03\x00\x03\x0cdelete color");
+    let response = ToParticipant::Answer { status: 200, body: "{}".to_string() };
+    assert_encoding(&response, b"\x02\x00\x04\xc8\x01\x02{}");
+
+    assert_encoding(&FromParticipant::Answer { question: 1, choice: 0 }, &[2, 0, 2, 1, 0]);
+}
+
+/// Asserts that `message` is written as `bytes`, and that those bytes are read as `message`.
+fn assert_encoding<T: Message + DeserializeOwned + Debug + PartialEq>(message: &T, bytes: &[u8]) {
+    let hint = "Restore this message's encoding, and add a new message instead";
+    assert_eq!(kvorum_hub_protocol::write(message), bytes, "{hint}: {message:?}");
+
+    let decoded = kvorum_hub_protocol::read::<T>(bytes, bytes.len());
+    assert_eq!(decoded.as_ref(), Ok(message), "{hint}.");
 }
 
 /// A table of consecutive HTTP requests to a new cluster, with their responses.
@@ -99,125 +100,23 @@ fn send_request(playground: &mut Playground, request: &str) -> CurlAnswer {
     })
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join(" ")
-}
+/// A table of the limits on HTTP requests and on the store.
+fn http_limits() -> String {
+    let fields = items("crates/hub-protocol/src/limits.rs", "Limits");
+    let doc_comment = |name: &str| {
+        let field = fields.iter().find(|field| field.name == name);
+        field.expect("a field of `Limits`").about.clone()
+    };
+    let row = |limit: &str, value: usize| vec![limit.to_string(), value.to_string()];
 
-/// A table that explains one message byte by byte.
-fn annotated_message() -> String {
-    let message =
-        FromParticipant::Join { id: "7f3a".to_string(), name: "Ada".to_string(), client: None };
-    let version = message.since().to_le_bytes();
-    let pieces: [(&[u8], &str); 7] = [
-        (&version, "The version that introduced this message, least significant byte first"),
-        (&[0], "The index of the `Join` variant in `FromParticipant`"),
-        (&[4], "The length of `id`, in bytes"),
-        (b"7f3a", "The contents of `id`"),
-        (&[3], "The length of `name`, in bytes"),
-        (b"Ada", "The contents of `name`"),
-        (&[0], "The value of `client`, which is `None`"),
-    ];
-    let whole: Vec<u8> = pieces.iter().flat_map(|(bytes, _)| bytes.to_vec()).collect();
-    assert_eq!(
-        whole,
-        kvorum_hub_protocol::write(&message),
-        "Update `pieces` to match the encoding."
-    );
-
-    let rows = pieces.map(|(bytes, meaning)| vec![code(&hex(bytes)), meaning.to_string()]);
-    table(&["Bytes", "Meaning"], rows)
-}
-
-fn example<T: Message + Debug>(name: &str, message: &T) -> Vec<String> {
-    vec![
-        code(name),
-        code(&format!("{message:?}")),
-        code(&hex(&kvorum_hub_protocol::write(message))),
-    ]
-}
-
-fn example_messages() -> String {
-    let parameters = vec![("key".to_string(), "color".to_string())];
-    let get = StoreRequest { path: "get".to_string(), parameters, client: None };
-    let body = r#"{"value":"blue"}"#.to_string();
     let rows = [
-        example("FromPage", &FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }),
-        example("FromHub", &FromHub::Hosted),
-        example("FromHub", &FromHub::Ask { ticket: 300, request: get.clone() }),
-        example("ToParticipant", &ToParticipant::Welcome { client: Some(1) }),
-        example("FromParticipant", &FromParticipant::Request("delete color".to_string())),
-        example("FromParticipant", &FromParticipant::Ask(get)),
-        example("ToParticipant", &ToParticipant::Answer { status: 200, body }),
-        example("FromParticipant", &FromParticipant::Answer { question: 1, choice: 0 }),
+        row(&doc_comment("request_bytes"), LIMITS.request_bytes),
+        row(&doc_comment("waiting"), LIMITS.waiting),
+        vec![doc_comment("patience"), format!("{} s", LIMITS.patience.as_secs())],
+        row("The size of a key, in bytes. A key can't be empty.", Key::MAX_BYTES),
+        row("The size of a value, in bytes.", Value::MAX_BYTES),
+        row("The number of keys in the store.", MAX_STORE_KEYS),
+        row("The total size of all keys and values, in bytes.", MAX_STORE_BYTES),
     ];
-    table(&["Type", "Message", "Bytes"], rows)
-}
-
-/// Decodes the document's examples with the types that the server and the app use.
-fn assert_example_messages_decode() {
-    let text = read(MESSAGE_REFERENCE);
-    let mut count = 0;
-    for row in text.lines().filter(|line| line.starts_with("| `From") || line.starts_with("| `To"))
-    {
-        let cells: Vec<&str> = row.split('`').skip(1).step_by(2).collect();
-        let [name, message, bytes] = cells[..] else {
-            panic!("Give this row of {MESSAGE_REFERENCE} a type, a message, and bytes: {row}")
-        };
-        let bytes = bytes.split(' ').map(|byte| u8::from_str_radix(byte, 16).expect("a byte"));
-        let bytes: Vec<u8> = bytes.collect();
-        let decoded = match name {
-            "FromPage" => decode::<FromPage>(&bytes),
-            "FromHub" => decode::<FromHub>(&bytes),
-            "FromParticipant" => decode::<FromParticipant>(&bytes),
-            "ToParticipant" => decode::<ToParticipant>(&bytes),
-            _ => panic!("Add a match arm that decodes {name}."),
-        };
-        assert_eq!(decoded, message, "Fix the encoding of {name}, which doesn't round-trip.");
-        count += 1;
-    }
-
-    assert_eq!(count, 8, "If you added or removed an example, update this count.");
-}
-
-fn decode<T: DeserializeOwned + Debug>(bytes: &[u8]) -> String {
-    format!(
-        "{:?}",
-        kvorum_hub_protocol::read::<T>(bytes, LIMITS.participant_message_bytes).expect("a message")
-    )
-}
-
-/// Two tables: the limits of HTTP requests, and the limits of messages.
-fn limit_tables() -> [String; 2] {
-    let Limits {
-        request_bytes,
-        waiting,
-        patience,
-        host_message_bytes,
-        participant_message_bytes,
-        participant_messages,
-        participants,
-        name_letters,
-        question_letters,
-        choices,
-        look_bytes,
-    } = LIMITS;
-    let values = [
-        ("request_bytes", request_bytes.to_string()),
-        ("waiting", waiting.to_string()),
-        ("patience", format!("{} s", patience.as_secs())),
-        ("host_message_bytes", host_message_bytes.to_string()),
-        ("participant_message_bytes", participant_message_bytes.to_string()),
-        ("participant_messages", participant_messages.to_string()),
-        ("participants", participants.to_string()),
-        ("name_letters", name_letters.to_string()),
-        ("question_letters", question_letters.to_string()),
-        ("choices", choices.to_string()),
-        ("look_bytes", look_bytes.to_string()),
-    ];
-    let table = limits_table("crates/hub-protocol/src/limits.rs", &values);
-    let lines: Vec<&str> = table.lines().collect();
-    let (head, rows) = lines.split_at(2);
-    // The first three limits apply to HTTP requests.
-    let (http_rows, message_rows) = rows.split_at(3);
-    [http_rows, message_rows].map(|rows| [head, rows].concat().join("\n"))
+    table(&["Limit", "Value"], rows)
 }

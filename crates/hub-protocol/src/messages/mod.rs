@@ -10,8 +10,7 @@
 //! - An `Option` is written as 0 for `None`, or as 1 followed by the value.
 //!
 //! The receiver accepts every version from 2 up to its own. A tab and a server with different
-//! versions can therefore communicate as long as they use messages that both of them know. See
-//! `docs/reference/hub-messages.md` for examples.
+//! versions can therefore communicate as long as they use messages that both of them know.
 //!
 //! Neither side trusts the other. If a message is malformed, too long, or from a newer version, the
 //! receiver rejects it and says why. It never allocates memory based on a length prefix before the
@@ -193,6 +192,22 @@ impl fmt::Display for MessageError {
 impl std::error::Error for MessageError {}
 
 /// Encodes a message, prefixed with the version that introduced it.
+///
+/// For example, here's what the app sends when a participant named Ada joins a class:
+///
+/// ```
+/// use kvorum_hub_protocol::{FromParticipant, write};
+///
+/// let join = FromParticipant::Join { id: "7f3a".into(), name: "Ada".into(), client: None };
+/// let parts: [&[u8]; 5] = [
+///     b"\x02\x00", // Version 2, with the least significant byte first
+///     b"\x00",     // The index of the `Join` variant
+///     b"\x047f3a", // The length of `id`, followed by its contents
+///     b"\x03Ada",  // The length of `name`, followed by its contents
+///     b"\x00",     // `None` for `client`
+/// ];
+/// assert_eq!(write(&join), parts.concat());
+/// ```
 pub fn write<T: Message>(message: &T) -> Vec<u8> {
     // Can't fail: postcard supports all types in messages.
     let content = postcard::to_allocvec(message).unwrap_or_default();

@@ -6,6 +6,27 @@
 //!
 //! The initial keys and actions are split across many records. This keeps memory use low while
 //! they're being written, and it limits how much data is lost if a record is damaged.
+//!
+//! # Format
+//!
+//! The first line is `# Kvorum journal, version 2`. The rest of the file is a sequence of
+//! [records](super::record), each of which has a [`Label`] and some text. They come in this order:
+//!
+//! 1. If the first run has a base, each [`Label::Keys`] record holds about 16 kB of its keys and
+//!    values, in the same format as a [`Dump`].
+//! 2. The first [`Label::Run`] record holds the text of a [`SavedRun`]. The snapshots in its base
+//!    contain only client sessions, because the keys are stored separately.
+//! 3. Each remaining record either adds actions or starts a later run. A record of actions holds
+//!    the `at` lines that were added to the current branch. The record of a later run is labeled
+//!    with `is_next_run`, and it holds the [changes to the keys](super::keys), followed by the
+//!    saved run in the same form as the first one.
+//!
+//! In a new journal, the run's existing actions are split into records of [`ACTIONS_PER_RECORD`]
+//! actions each. Until the run is complete, their labels include `is_partial` and have only a
+//! placeholder for the digest.
+//!
+//! A version 1 journal contains a single run and stores the keys inside the base's snapshots. We
+//! can read it, but it has to be rewritten as version 2 before anything is appended.
 
 use std::fmt::Display;
 use std::io;

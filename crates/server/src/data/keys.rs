@@ -10,8 +10,9 @@
 //! {"key":"size","value":null}
 //! ```
 //!
-//! The heading identifies the previous base. Each `from snapshot` line then starts a snapshot of
-//! the new base as a copy of an old one, and the lines below it set or delete keys.
+//! The heading identifies the previous base in the journal by its `runs` value. Each
+//! `from snapshot` line then starts a snapshot of the new base as a copy of an old one, counting
+//! from 0. The lines below it set keys, or delete them if the value is `null`.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

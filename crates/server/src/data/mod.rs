@@ -1,5 +1,5 @@
 //! The data folder (`--data`), which preserves the cluster and the state of a class across
-//! restarts. Start with [`DataFolder`], and see `docs/reference/formats.md` for the file formats.
+//! restarts. Start with [`DataFolder`], and see `docs/reference/formats.md` for a list of files.
 //!
 //! Because the simulation is deterministic, a run can be rebuilt from its starting checkpoint (its
 //! *base*) and the actions performed since then. The [`journal`] stores both, and the server

@@ -3,6 +3,16 @@
 //! Each record starts with a header that contains the length of the body, a checksum of the body,
 //! and a checksum of the header itself. Without the second checksum, a corrupted length could be
 //! mistaken for a record that was cut short by a crash.
+//!
+//! ```text
+//! #= BODY_LENGTH BODY_CHECKSUM HEADER_CHECKSUM
+//! LABEL
+//! TEXT
+//! ```
+//!
+//! The body consists of the [`Label`], which is one line of JSON, and any number of lines of text.
+//! Its length is in bytes. Both checksums are XXH64 hashes (seed 0) in hexadecimal, and the
+//! header's checksum covers everything before the last space on its line.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::Position;
@@ -12,7 +22,6 @@ use serde::{Deserialize, Serialize};
 /// The smallest unit that a disk writes atomically.
 const SECTOR_BYTES: usize = 512;
 
-/// A header is a line of the form `#= BODY_LENGTH BODY_CHECKSUM HEADER_CHECKSUM`.
 const HEADER_PREFIX: &str = "#= ";
 
 /// A complete record whose checksums are correct.

@@ -1,7 +1,8 @@
 //! Rebuilds the cluster from a stored run by replaying it.
 //!
 //! If a tab was left open, the run may end with hours of nothing but heartbeats. Replaying those
-//! would slow down startup, so most of them are skipped.
+//! would slow down startup, so most of them are skipped. The run's final digest can't be verified
+//! in that case, so only the event count at each action is checked.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground, Problem, SavedRun};

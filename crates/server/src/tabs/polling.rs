@@ -5,6 +5,10 @@
 //! body carries the server's. Either can be empty. Each message is prefixed with its length as four
 //! little-endian bytes. Once the connection is closed, the server responds with status 410 and the
 //! reason.
+//!
+//! The server responds with status 413 if a poll has more than [`MAX_MESSAGES_PER_POLL`] messages
+//! or exceeds the connection's [`ReadLimit`]. In a class, a tab that connects as the host has the
+//! same limit as a participant until it has sent the host's token.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
