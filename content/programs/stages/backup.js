@@ -1,5 +1,5 @@
 //# never
-// Stage 2 of "Build it", with its solution. docs/dev/recipes.md explains the lines that begin with //#.
+// Stage 2 of "Build it", with its solution. crates/course/src/exercises/versions.rs explains the lines that begin with //#.
 //#
 // Two nodes run this program: n1 is the primary, n2 its backup. A node that crashes
 // stays down, so the disk is of no use. One client asks at a time.

@@ -1,5 +1,5 @@
 //# never
-// Stages 3 to 8 of "Build it", with their solutions. docs/dev/recipes.md explains the lines that begin with //#.
+// Stages 3 to 8 of "Build it", with their solutions. crates/course/src/exercises/versions.rs explains the lines that begin with //#.
 //#
 // Raft, as in Figure 2 of "In Search of an Understandable Consensus Algorithm".
 //

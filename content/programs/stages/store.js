@@ -1,5 +1,5 @@
 //# never
-// Stage 1 of "Build it", with its solution. docs/dev/recipes.md explains the lines that begin with //#.
+// Stage 1 of "Build it", with its solution. crates/course/src/exercises/versions.rs explains the lines that begin with //#.
 //#
 // A store on one node. `this` is its memory. Only saved data survives a crash.
 // Answers that follow `node.save` wait until the data is on disk.

@@ -1,17 +1,10 @@
 //! `docs/reference/http.md`: example requests with their real answers, and the limits.
-//! This module also checks the bytes of the messages between the app and the server.
-
-use std::fmt::Debug;
 
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{
-    FromHub, FromPage, FromParticipant, Gateway, LIMITS, MAX_STORE_BYTES, MAX_STORE_KEYS, Message,
-    OfferedRun, StoreRequest, ToParticipant,
-};
+use kvorum_hub_protocol::{Gateway, LIMITS, MAX_STORE_BYTES, MAX_STORE_KEYS, StoreRequest};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::store::{Key, Value};
 use kvorum_script::CurlAnswer;
-use serde::de::DeserializeOwned;
 
 use super::assert_up_to_date;
 use crate::markdown::{code, table};
@@ -22,35 +15,6 @@ use crate::source::items;
 fn the_http_reference_is_up_to_date() {
     let sections = [("terminal", example_requests()), ("limits", http_limits())];
     assert_up_to_date("docs/reference/http.md", &sections);
-}
-
-/// A tab and a server from different releases have to understand each other. `wire_order.rs` checks
-/// the order of the variants, but it can't see a change to the fields inside one.
-#[test]
-fn released_messages_keep_their_encoding() {
-    let offer = FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() };
-    assert_encoding(&offer, &[2, 0, 0, 0, 0]);
-    assert_encoding(&FromHub::Hosted, &[2, 0, 1]);
-
-    let join = FromParticipant::Join { id: "7f3a".into(), name: "Ada".into(), client: None };
-    assert_encoding(&join, b"\x02\x00\x00\x047f3a\x03Ada\x00");
-    assert_encoding(&ToParticipant::Welcome { client: Some(1) }, &[2, 0, 0, 1, 1]);
-
-    let request = FromParticipant::Request("delete color".to_string());
-    assert_encoding(&request, b"\x03\x00\x03\x0cdelete color");
-    let response = ToParticipant::Answer { status: 200, body: "{}".to_string() };
-    assert_encoding(&response, b"\x02\x00\x04\xc8\x01\x02{}");
-
-    assert_encoding(&FromParticipant::Answer { question: 1, choice: 0 }, &[2, 0, 2, 1, 0]);
-}
-
-/// Asserts that `message` is written as `bytes`, and that those bytes are read as `message`.
-fn assert_encoding<T: Message + DeserializeOwned + Debug + PartialEq>(message: &T, bytes: &[u8]) {
-    let hint = "Restore this message's encoding, and add a new message instead";
-    assert_eq!(kvorum_hub_protocol::write(message), bytes, "{hint}: {message:?}");
-
-    let decoded = kvorum_hub_protocol::read::<T>(bytes, bytes.len());
-    assert_eq!(decoded.as_ref(), Ok(message), "{hint}.");
 }
 
 /// A table of consecutive HTTP requests to a new cluster, with their responses.

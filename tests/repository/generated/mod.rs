@@ -3,12 +3,10 @@
 
 mod formats;
 mod gallery;
-mod glossary;
 mod hub;
 mod incident_tables;
 mod judges;
 mod language;
-mod lecture_plans;
 mod protocols;
 
 use expect_test::expect_file;

@@ -9,6 +9,9 @@
 //!
 //! Start at `interpreter/`. The names that it looks for are built in (`names.rs`), read from a
 //! mapping file (this file), or learned from the messages (`learning/`).
+//!
+//! To recognize another name for a message or field, add it to the appropriate table in `names.rs`,
+//! and document it in `docs/reference/raft-messages.md`.
 
 mod fields;
 mod interpreter;

@@ -3,6 +3,10 @@
 //! There are four readers: `simple` for the JSON trace that any program can print, `raft_trace` for
 //! traces from etcd's raft library, `hashicorp` for hashicorp/raft, and `by_table` for any log that
 //! a table of patterns describes. The other modules support them.
+//!
+//! To support another format, either describe it with a pattern file in `content/programs/traces/`
+//! or write a reader in this module. In both cases, register the format in this file. If you only
+//! need to recognize another log line from hashicorp/raft, add it to `hashicorp_lines.rs`.
 
 mod by_table;
 mod crashes;
