@@ -41,7 +41,7 @@ impl Report<'_> {
 
         // If only a response was wrong, the lines that sent it may well be correct.
         let is_symptom = step.section == Some(Property::Linearizability.section());
-        let title = if is_symptom { "First incorrect response" } else { "First incorrect step" };
+        let title = if is_symptom { "First wrong response" } else { "First wrong step" };
 
         html! {
             <>

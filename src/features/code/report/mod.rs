@@ -185,7 +185,7 @@ impl<'a> Report<'a> {
 
         if let Some(step) = self.wrong_step {
             let title = if self.is_exercise() {
-                "This run contains an incorrect step"
+                "This run contains a wrong step"
             } else {
                 "A property is violated later in this run"
             };

@@ -75,7 +75,7 @@ pub(super) async fn reveal_all_hints(page: &Page) -> WebDriverResult<()> {
 /// Tests the open exercise's unfinished program, and waits for the failure report.
 pub(super) async fn fail_exercise(page: &Page) -> WebDriverResult<()> {
     page.click("button", RUN_TESTS_LABEL).await?;
-    page.wait_for_report("First incorrect step").await
+    page.wait_for_report("First wrong step").await
 }
 
 /// Passes exercise 2 with its solution, then cuts a link so that the program loses a write.
