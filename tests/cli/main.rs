@@ -6,6 +6,7 @@
 
 mod binary;
 mod build_script;
+mod description;
 mod dump;
 mod errors;
 mod explain;
