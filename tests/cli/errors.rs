@@ -162,9 +162,9 @@ fn piped_input_is_rejected_as_soon_as_it_exceeds_the_size_limit() {
     use crate::scratch::isolated_command;
 
     for (command, limit_mb, message) in [
-        ("run", 126, "the limit is 126 MB"),
+        ("run", 126, "the limit is 126 MiB"),
         ("grade", 64, "it is too large"),
-        ("import", 512, "The logs total over 512 MB"),
+        ("import", 512, "The logs total over 512 MiB"),
     ] {
         let mut command = isolated_command(&[command, "/dev/stdin"]);
         let command = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

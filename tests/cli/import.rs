@@ -118,7 +118,7 @@ fn logs_over_the_total_size_limit_are_rejected() {
     fs::remove_file(huge).expect("it exists");
 
     expect![[r#"
-        error: The logs total 600 MB, but Kvorum can import at most 512 MB. Trim them to the period you're interested in, for example with `journalctl --since` and `--until`.
+        error: The logs total 600 MiB, but Kvorum can import at most 512 MiB. Trim them to the period you're interested in, for example with `journalctl --since` and `--until`.
     "#]].assert_eq(&output);
 }
 

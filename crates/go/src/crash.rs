@@ -143,7 +143,7 @@ fn program_crash(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure 
 
     let mut why = match headline.as_str() {
         text if text.contains("out of memory") => {
-            format!("it needs more than {} MB of memory", MAX_MEMORY_BYTES >> 20)
+            format!("it needs more than {} MiB of memory", MAX_MEMORY_BYTES >> 20)
         }
         "fatal error: stack overflow" => STACK_OVERFLOW.to_owned(),
         text => text.to_owned(),

@@ -80,7 +80,7 @@ impl Module {
     /// Reads a module file. The error is a sentence for the user.
     pub fn read(file: &[u8]) -> Result<Self, String> {
         if file.len() > MAX_MODULE_BYTES {
-            return Err(format!("Modules are limited to {} MB.", MAX_MODULE_BYTES >> 20));
+            return Err(format!("Modules are limited to {} MiB.", MAX_MODULE_BYTES >> 20));
         }
         if !file.starts_with(b"\0asm") {
             return Err("This file isn't a WebAssembly module.".into());

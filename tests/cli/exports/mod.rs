@@ -113,7 +113,7 @@ fn an_export_that_exceeds_its_size_limit_fails() {
 
 #[test]
 fn the_error_for_an_oversized_export_states_the_limit_in_megabytes() {
-    expect!["this file would be larger than 64 MB; go back to an earlier time and export the run up to that point"].assert_eq(&TooLong(64 * 1024 * 1024).to_string());
+    expect!["this file would be larger than 64 MiB; go back to an earlier time and export the run up to that point"].assert_eq(&TooLong(64 * 1024 * 1024).to_string());
 }
 
 #[test]

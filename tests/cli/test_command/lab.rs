@@ -146,7 +146,7 @@ fn a_node_that_crashes_or_hangs_fails_with_the_line_responsible() {
         ("panic", "switch mistake", "panic: runtime error: index out of range [99]"),
         ("exit", "switch mistake", "it exited with status 3"),
         ("counting", "switch mistake", "it's stuck in an infinite loop"),
-        ("memory", "switch mistake", "it needs more than 64 MB of memory"),
+        ("memory", "switch mistake", "it needs more than 64 MiB of memory"),
         ("recursion", "func deep", "its calls are nested too deeply"),
         ("deadlock", "\"deadlock\"", "deadlock: GetState has been blocked for"),
         ("skip", "\"deadlock\"", "it applies index 3, but index 2 is next"),

@@ -22,7 +22,8 @@ use crate::system::isolation::isolate;
 const EXIT_STATUS_HELP: &str = "Exit status: 0 on success, 1 if a script, run, or submission \
     failed its checks, and 2 if the result is inconclusive or the command couldn't run.";
 
-/// A distributed key-value store that lets you watch and break a Raft cluster in your browser.
+/// A distributed key-value store that you can watch and break, with a whole Raft cluster running in
+/// your browser.
 ///
 /// If you don't give a command, Kvorum starts a local server and opens the app in your browser. The
 /// app and HTTP clients such as curl share the same cluster.
@@ -254,7 +255,7 @@ enum HeadlessCommand {
     ///
     /// Kvorum can read logs from etcd, hashicorp/raft (Consul, Nomad, and Vault), and MIT 6.5840
     /// labs. It also accepts traces from etcd's raft library, as well as a simple trace format that
-    /// your own program can write. The files can be up to 512 MB in total.
+    /// your own program can write. The files can be up to 512 MiB in total.
     ///
     /// The report lists every leader change along with the log lines that explain it. The command
     /// fails if a property is violated.

@@ -21,11 +21,11 @@ use crate::output::{print, quoted, say};
 use crate::report::checks::exit_status;
 use crate::report::run::Report;
 
-const BYTES_PER_MB: u64 = 1 << 20;
+const BYTES_PER_MIB: u64 = 1 << 20;
 
 /// The limit for all files together. An import needs up to ten times as much memory.
-const MAX_LOG_MB: u64 = 512;
-const MAX_LOG_BYTES: u64 = MAX_LOG_MB * BYTES_PER_MB;
+const MAX_LOG_MIB: u64 = 512;
+const MAX_LOG_BYTES: u64 = MAX_LOG_MIB * BYTES_PER_MIB;
 
 /// The summary lists up to this many of the runs that weren't imported.
 const MAX_LISTED_RUNS: usize = 5;
@@ -119,7 +119,7 @@ fn check_total_size(files: &[PathBuf]) -> Result<()> {
         .map(|metadata| metadata.len())
         .sum();
     if total_bytes > MAX_LOG_BYTES {
-        let size = format!("{} MB", grouped(total_bytes.div_ceil(BYTES_PER_MB)));
+        let size = format!("{} MiB", grouped(total_bytes.div_ceil(BYTES_PER_MIB)));
         bail!(too_large_message(&size));
     }
     Ok(())
@@ -127,7 +127,7 @@ fn check_total_size(files: &[PathBuf]) -> Result<()> {
 
 fn too_large_message(size: &str) -> String {
     format!(
-        "The logs total {size}, but Kvorum can import at most {MAX_LOG_MB} MB. Trim them to the \
+        "The logs total {size}, but Kvorum can import at most {MAX_LOG_MIB} MiB. Trim them to the \
          period you're interested in, for example with `journalctl --since` and `--until`."
     )
 }
@@ -153,7 +153,7 @@ fn read_logs(paths: &[PathBuf]) -> Result<Vec<(String, String)>> {
         }
 
         let text = files::read_up_to(file, remaining_bytes).with_context(|| name.clone())?;
-        let text = text.with_context(|| too_large_message(&format!("over {MAX_LOG_MB} MB")))?;
+        let text = text.with_context(|| too_large_message(&format!("over {MAX_LOG_MIB} MiB")))?;
         remaining_bytes = remaining_bytes.saturating_sub(text.len() as u64);
         logs.push((name, text));
     }
@@ -274,9 +274,9 @@ fn saved_message(file: &Path, trace_bytes: usize) -> String {
     }
 
     format!(
-        "Saved {name}, but it's {} MB, and the app and `kvorum replay` can only open traces up to \
-         {} MB. To view it, import a shorter section of the logs.",
-        (trace_bytes as u64).div_ceil(BYTES_PER_MB),
-        MAX_TRACE_BYTES as u64 / BYTES_PER_MB
+        "Saved {name}, but it's {} MiB, and the app and `kvorum replay` can only open traces up to \
+         {} MiB. To view it, import a shorter section of the logs.",
+        (trace_bytes as u64).div_ceil(BYTES_PER_MIB),
+        MAX_TRACE_BYTES as u64 / BYTES_PER_MIB
     )
 }

@@ -50,7 +50,7 @@ pub(super) fn read_bytes(file: &Path, max_bytes: u64) -> io::Result<Option<Vec<u
 
 /// Reads a text file, detecting its encoding.
 pub(super) fn read(file: &Path) -> Result<String> {
-    let too_long = || format!("this file is too large: the limit is {} MB", MAX_TEXT_BYTES >> 20);
+    let too_long = || format!("this file is too large: the limit is {} MiB", MAX_TEXT_BYTES >> 20);
     read_up_to(file, MAX_TEXT_BYTES)?.with_context(too_long)
 }
 

@@ -77,7 +77,7 @@ impl fmt::Display for CourseError {
             Self::Lacks(what) => write!(f, "it has no {what}"),
             Self::TooLong => write!(
                 f,
-                "it is too long: the limits are {MAX_STEPS} steps, {} kB, and {} minutes of \
+                "it is too long: the limits are {MAX_STEPS} steps, {} KiB, and {} minutes of \
                  waiting in total",
                 MAX_FILE_BYTES / 1_024,
                 MAX_TOTAL_WAIT.as_micros() / 60_000_000

@@ -281,8 +281,8 @@ fn a_walkthrough_is_limited_to_200_steps_and_10_minutes() {
     let errors = [source(201, "100ms"), source(11, "1m")]
         .map(|text| Lesson::parse(&text).unwrap_err().to_string());
     expect![[r#"
-        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total
-        it is too long: the limits are 200 steps, 64 kB, and 10 minutes of waiting in total"#]]
+        it is too long: the limits are 200 steps, 64 KiB, and 10 minutes of waiting in total
+        it is too long: the limits are 200 steps, 64 KiB, and 10 minutes of waiting in total"#]]
     .assert_eq(&errors.join("\n"));
 }
 

@@ -100,7 +100,7 @@ impl fmt::Display for TooLong {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "this file would be larger than {} MB; go back to an earlier time and export the run \
+            "this file would be larger than {} MiB; go back to an earlier time and export the run \
              up to that point",
             self.0 / (1024 * 1024)
         )

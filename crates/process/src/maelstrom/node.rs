@@ -40,7 +40,7 @@ const MAX_PROBLEM_KINDS: usize = 5;
 /// How long to keep reading a process's output after it has exited.
 const FINAL_OUTPUT_TIMEOUT: Duration = Duration::from_secs(1);
 
-const BYTES_PER_MB: usize = 1024 * 1024;
+const BYTES_PER_MIB: usize = 1024 * 1024;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// A node whose process has been started. Dropping it kills the process and discards any unread
@@ -252,7 +252,7 @@ impl NodeProcess {
 
         while let Some(line) = reader.next_line().await {
             let result = if reader.is_truncated {
-                Err(anyhow!("is longer than {} MB.", MAX_LINE_BYTES / BYTES_PER_MB))
+                Err(anyhow!("is longer than {} MiB.", MAX_LINE_BYTES / BYTES_PER_MIB))
             } else {
                 self.route_line(&line)
             };
@@ -265,10 +265,10 @@ impl NodeProcess {
                     has_reported_flood = true;
                     self.report_problem(format!(
                         "it started flooding the network at line {} of its output. Kvorum is \
-                         limiting it to {} messages and {} MB per second.",
+                         limiting it to {} messages and {} MiB per second.",
                         reader.line_number,
                         self.max_messages_per_second,
-                        MAX_BYTES_PER_SECOND / BYTES_PER_MB
+                        MAX_BYTES_PER_SECOND / BYTES_PER_MIB
                     ));
                 }
                 sleep_until(resume_at).await;

@@ -281,7 +281,7 @@ impl fmt::Display for TraceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLong => {
-                write!(f, "the trace is larger than {} MB", MAX_TRACE_BYTES / (1024 * 1024))
+                write!(f, "the trace is larger than {} MiB", MAX_TRACE_BYTES / (1024 * 1024))
             }
             Self::Empty => write!(f, "the trace contains no events"),
             Self::Line(line, why) => write!(f, "line {line} of the trace can't be read: {why}"),

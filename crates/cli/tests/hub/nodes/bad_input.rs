@@ -47,7 +47,7 @@ for _ in range(50): print("[]")"#,
         n1: line 4 of its output is not a message (key must be a string at column 2): `{'dest': 'n2'}`. A message must be one line of JSON with src, dest, and body fields.
         n1: line 5 of its output is a message to `n0`, which does not exist. The nodes are n1 to n3. To number them from n0 as Maelstrom does, use --node-count 3.
         n1: line 6 of its output responds to a client without `in_reply_to`. Set that field to the request's `msg_id`.
-        n1: line 7 of its output is longer than 4 MB. Further problems with this process won't be reported."#]].assert_eq(&nodes.problems().join("\n"));
+        n1: line 7 of its output is longer than 4 MiB. Further problems with this process won't be reported."#]].assert_eq(&nodes.problems().join("\n"));
 }
 
 #[tokio::test]
