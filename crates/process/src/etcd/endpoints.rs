@@ -4,6 +4,9 @@
 //! members' stores aren't sent to the app, because they may be large and any secrets in them would
 //! end up in recordings.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -55,6 +58,8 @@ struct KnownMembers {
     numbers: BTreeMap<u64, u32>,
     /// The current members.
     members: BTreeMap<u32, Member>,
+    /// The ID of the member that last responded at each endpoint.
+    responders: BTreeMap<String, u64>,
 }
 
 #[derive(Default)]
@@ -179,6 +184,7 @@ impl Endpoints {
         }
 
         let member_id = responses.member_id();
+        lock(&self.known).responders.insert(url.to_string(), member_id);
         if self.trusts_member_list(url, &responses.status)
             && let Ok(list) = &responses.member_list
         {
@@ -220,10 +226,12 @@ impl Endpoints {
     }
 
     /// The highest term among the members that are responding. The others don't count because
-    /// restoring a snapshot resets the term, and a member from before that may never return.
+    /// restoring a snapshot resets the term, and a member from before that may never return. We may
+    /// not even see it fail, if another member takes over its address between two polls.
     fn current_term(&self) -> u64 {
         let known = lock(&self.known);
-        let statuses = known.members.values().filter_map(|member| member.status.as_ref());
+        let nodes = known.responders.values().filter_map(|id| known.numbers.get(id));
+        let statuses = nodes.filter_map(|node| known.members.get(node)?.status.as_ref());
         statuses.map(|status| status.term).max().unwrap_or(0)
     }
 
