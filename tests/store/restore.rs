@@ -20,6 +20,17 @@ fn set(client: &mut Client, key: &str, value: &str) {
     });
 }
 
+/// Waits until a linearizable read of `city` from this member returns `Oslo`. A snapshot of the
+/// member is then sure to contain that key, whereas a follower may lag behind an acknowledged write.
+fn wait_for_oslo_on(client: &mut Client, member: &str) {
+    let request = format!("GET /get?key=city&from={member}");
+    wait_until(&format!("Oslo on {member}"), || {
+        let response = client.fetch_text(&request, "");
+        println!("{request}: {response:?}");
+        response.is_ok_and(|(status, text)| status == 200 && text.contains("Oslo"))
+    });
+}
+
 fn start_members(network: &Network) -> Vec<Process> {
     HOSTS.into_iter().map(|host| network.start_etcd(host)).collect()
 }
@@ -64,6 +75,7 @@ fn a_gateway_logs_in_again_after_a_restore() {
     enable_authentication(&network);
     let _first_gateway = start_gateway(1);
     set(&mut client(&network, 1), "city", "Oslo");
+    wait_for_oslo_on(&mut client(&network, 1), "n1");
     let backup = network.command(1, "snapshot save").env("ETCDCTL_USER", ROOT_LOGIN).output();
     assert!(backup.as_ref().unwrap().status.success(), "{backup:?}");
 
@@ -100,15 +112,16 @@ fn a_gateway_finds_a_replaced_member_after_a_restore() {
     drop(members);
     let members = start_members(&network);
     set(&mut client, "city", "Oslo");
-    wait_until("the new member", || client.fetch_status("GET /get?key=city&from=n4") == 200);
+    wait_for_oslo_on(&mut client, "n4");
 
     // Take a snapshot, overwrite the key, and restore the snapshot.
+    wait_for_oslo_on(&mut client, "n1");
     network.run(1, "snapshot save");
     set(&mut client, "city", "Rome");
     let _members = restore_snapshot(&network, members);
 
     // The gateway reaches n3 again, and it can both read and write.
-    wait_until("the original member", || client.fetch_status("GET /get?key=city&from=n3") == 200);
+    wait_for_oslo_on(&mut client, "n3");
     client.assert_response("GET /get?key=city", 200, "Oslo");
     set(&mut client, "city", "Lima");
 }
