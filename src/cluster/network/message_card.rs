@@ -16,9 +16,9 @@ use kvorum_render::format::durations::span;
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
-use web_sys::HtmlInputElement;
 use yew::{
-    Callback, Html, NodeRef, Properties, component, html, use_effect_with, use_memo, use_node_ref,
+    Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_memo,
+    use_state_eq,
 };
 
 use crate::browser::focus;
@@ -26,7 +26,7 @@ use crate::browser::preferences::wants_less_motion;
 use crate::model::layout::main_view::Popup;
 use crate::ui::frame_context::{FrameContext, MarkedMessage};
 use crate::ui::session::Session;
-use crate::ui::widgets::events::callback;
+use crate::ui::widgets::events::{field_value, set_state};
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::popup::{POPUP_SELECTOR, place_popup, popup_head, popup_key_handler};
 use crate::ui::widgets::text::marked_text::formatted_text;
@@ -58,7 +58,7 @@ const MAX_LISTED_MESSAGES: usize = 40;
 pub(crate) fn MessageCard(props: &Props) -> Html {
     let MessageDetail { id, from, to, .. } = &props.message;
     let id = *id;
-    let delay_input = use_node_ref();
+    let typed_delay = use_state_eq(|| DEFAULT_DELAY.as_millis().to_string());
 
     // The position and explanation are memoized so that they don't change as the message moves on.
     let position = use_memo((id, Rc::clone(&props.layout)), |_| card_position(props));
@@ -97,7 +97,7 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
             </p>
             { delivery_progress(&props.message) }
             { fields(&props.message) }
-            if !props.message.has_ended() { { action_buttons(props, &delay_input) } }
+            if !props.message.has_ended() { { action_buttons(props, &typed_delay) } }
         </section>
     }
 }
@@ -168,7 +168,7 @@ fn delivery_progress(message: &MessageDetail) -> Html {
 }
 
 /// Renders the buttons that act on a message.
-fn action_buttons(props: &Props, delay_input: &NodeRef) -> Html {
+fn action_buttons(props: &Props, typed_delay: &UseStateHandle<String>) -> Html {
     let id = MessageId(props.message.id);
     let button = |label: &'static str, title: &'static str, handling| {
         let onclick = props.on_action.reform(move |_| message_action(id, handling));
@@ -185,17 +185,20 @@ fn action_buttons(props: &Props, delay_input: &NodeRef) -> Html {
             { button("Drop", "Discard this message so that it never arrives", MessageAction::Drop) }
             { button("Deliver now", deliver_title, MessageAction::Deliver) }
             { button("Duplicate", "Send a copy of this message now", MessageAction::Duplicate) }
-            { delay_controls(id, delay_input, &props.on_action) }
+            { delay_controls(id, typed_delay, &props.on_action) }
         </div>
     }
 }
 
 /// Renders the *Delay* button and the input for the number of milliseconds.
-fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) -> Html {
-    let on_delay = callback((on_action.clone(), input.clone()), move |(on_action, input), _| {
-        let delay = read_delay(input).unwrap_or(DEFAULT_DELAY).clamp(MIN_DELAY, MAX_DELAY);
-        on_action.emit(message_action(id, MessageAction::Delay(delay)));
-    });
+fn delay_controls(
+    id: MessageId,
+    typed_delay: &UseStateHandle<String>,
+    on_action: &Callback<Action>,
+) -> Html {
+    let delay = parse_delay(typed_delay).unwrap_or(DEFAULT_DELAY).clamp(MIN_DELAY, MAX_DELAY);
+    let on_delay = on_action.reform(move |_| message_action(id, MessageAction::Delay(delay)));
+    let oninput = set_state(typed_delay).reform(field_value);
 
     html! {
         <Permit action={message_action(id, MessageAction::Delay(DEFAULT_DELAY))}>
@@ -210,12 +213,12 @@ fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) 
                 </button>
                 <label>
                     <input
-                        ref={input}
                         type="number"
                         class="compact"
                         min="1"
                         max="600000"
-                        value={DEFAULT_DELAY.as_millis().to_string()}
+                        value={(**typed_delay).clone()}
+                        {oninput}
                         aria-label="Delay in milliseconds"
                     />
                     { " ms" }
@@ -225,9 +228,8 @@ fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) 
     }
 }
 
-/// Reads the delay that the user typed. Returns `None` unless it's a whole number of milliseconds.
-fn read_delay(input: &NodeRef) -> Option<Duration> {
-    let text = input.cast::<HtmlInputElement>()?.value();
+/// Parses the delay that the user typed. Returns `None` unless it's a whole number of milliseconds.
+fn parse_delay(text: &str) -> Option<Duration> {
     let millis = text.trim().parse().ok()?;
     Some(Duration::from_millis(millis))
 }

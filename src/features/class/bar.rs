@@ -6,8 +6,8 @@ use std::rc::Rc;
 use kvorum_course::Feedback;
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use kvorum_render::format::sentences::sentence;
-use web_sys::{HtmlInputElement, KeyboardEvent, MouseEvent, SubmitEvent};
-use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
+use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
+use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::dom;
 use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};
@@ -15,6 +15,7 @@ use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::{GuideParts, guide_panel};
+use crate::ui::widgets::events::{field_value, set_state};
 use crate::ui::widgets::question;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
@@ -264,16 +265,16 @@ struct NameProps {
 
 #[component]
 fn NameForm(props: &NameProps) -> Html {
-    let field = use_node_ref();
+    // Yew resets an input to its `value` on every render, and any news from the class causes one.
+    let typed_name = use_state_eq(|| props.name.clone());
+    let oninput = set_state(&typed_name).reform(field_value);
 
     let onsubmit = {
-        let field = field.clone();
+        let typed_name = typed_name.clone();
         let on_rename = props.on_rename.clone();
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            if let Some(input) = field.cast::<HtmlInputElement>() {
-                on_rename.emit(input.value());
-            }
+            on_rename.emit((*typed_name).clone());
             dom::close_popover(NAME_POPOVER_ID);
         })
     };
@@ -283,9 +284,9 @@ fn NameForm(props: &NameProps) -> Html {
             <label class="field">
                 <span>{ "Your name (visible to the class)" }</span>
                 <input
-                    ref={field}
                     type="text"
-                    value={props.name.clone()}
+                    value={(*typed_name).clone()}
+                    {oninput}
                     maxlength={LIMITS.name_letters.to_string()}
                     autocomplete="off"
                     autofocus=true

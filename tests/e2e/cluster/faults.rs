@@ -38,6 +38,17 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
             })
             .await?;
 
+            // A delay that you type stays in the field when the card updates.
+            page.press_keys(Key::Tab + "200").await?;
+            for delay_ms in [250, 450] {
+                page.click("button", "Delay").await?;
+                page.wait_until(&format!("a total delay of {delay_ms} ms"), async || {
+                    let arrival_ms = arrival_time_ms(page, &dialog).await?;
+                    Ok((arrival_ms == original_ms + delay_ms).then_some(()))
+                })
+                .await?;
+            }
+
             page.click("button", "Drop").await?;
             page.wait_for_text("is no longer in flight.").await?;
             assert_eq!(page.find_all("dialog", &dialog).await?.len(), 0, "the dialog closes");

@@ -173,6 +173,32 @@ async fn wait_until_running(page: &Page, node: &str) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+async fn a_name_that_isnt_saved_yet_survives_a_question_from_the_host() -> Outcome {
+    let server = ClassServer::start().await;
+    Window::LAPTOP
+        .open_at(&server.seeded_host_url(), async |host| {
+            server.close_invitation(host).await?;
+            Window::LAPTOP
+                .open_at(&server.class_url, async |anna| {
+                    anna.click("button", "Your name…").await?;
+                    anna.fill("Your name (visible to the class)", "Anna").await?;
+
+                    host.click("button", "Class 1").await?;
+                    host.fill("Ask the class", "Who leads next?").await?;
+                    host.fill("Answers, one per line", "n1\nn2").await?;
+                    host.click("button", "Ask").await?;
+                    anna.wait_for_text("Who leads next?").await?;
+
+                    anna.click("button", "Save name").await?;
+                    anna.find("button", "Anna").await?;
+                    Ok(())
+                })
+                .await
+        })
+        .await
+}
+
+#[tokio::test]
 async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Outcome {
     // The file has a byte order mark and CRLF line endings, as if it were saved on Windows.
     const QUESTIONS: &str = "\u{feff}1. How many may fail?\r\na) One\r\nb) Two\r\nANSWER: B\r\n\
