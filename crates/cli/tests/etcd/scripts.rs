@@ -65,3 +65,12 @@ async fn a_store_restored_from_a_snapshot_is_visible_without_another_write() {
 
     cluster.shut_down().await;
 }
+
+#[tokio::test]
+async fn a_wait_that_times_out_reports_a_limit_of_less_than_a_second() {
+    let (_folder, cluster) = start_cluster(1).await;
+
+    let error = run(&cluster, "kill n1\nwait leader for at most 250ms").await.unwrap_err();
+
+    assert!(format!("{error:#}").contains("timed out after waiting 0.25 s"), "{error:#}");
+}

@@ -129,7 +129,7 @@ impl LiveScriptRunner {
             Step::Wait(Wait::Until { condition, at_most }) => {
                 let limit = Duration::from_micros(at_most.unwrap_or(Wait::LIMIT).as_micros());
                 self.wait_until(&condition, limit).await.with_context(|| {
-                    format!("timed out after waiting {} s for {condition}", limit.as_secs())
+                    format!("timed out after waiting {} s for {condition}", limit.as_secs_f64())
                 })?;
             }
             Step::Check(expect) => self.check_expectation(expect).await?,
