@@ -9,7 +9,9 @@ use kvorum_sim::cluster::{
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind};
 use crate::director::queries::quorum;
-use crate::director::queries::requests::{has_entry, last_target, target};
+use crate::director::queries::requests::{
+    has_entry, hops_without_late_redirects, last_target, target,
+};
 
 /// Formats an operation for use in a caption, as in `` `city = Oslo` `` or `` `get city` ``.
 pub(crate) fn operation_label(operation: &Operation) -> String {
@@ -239,7 +241,7 @@ fn current_redirect(cluster: &Cluster, request: &RequestTrace) -> Option<Redirec
         return None;
     }
 
-    match request.hops[..] {
+    match hops_without_late_redirects(request)[..] {
         [.., (_, Hop::Redirected { by, leader })] => Some(Redirect { from: by, to: leader }),
         // A client doesn't follow a redirect to a leader that has kept it waiting for too long.
         [.., (_, Hop::Redirected { by, leader: Some(leader) }), (_, Hop::Sent { to, .. })]
@@ -340,19 +342,20 @@ fn caption_for_dead_end(
 /// If an attempt at this request has failed, returns a caption that says what went wrong and what
 /// the client is doing about it. `target` is the node that the request was last sent to.
 fn caption_if_retrying(cluster: &Cluster, request: &RequestTrace, target: NodeId) -> Option<Beat> {
-    let failure_index = request.hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
-    let (_, failure) = request.hops[failure_index];
+    let hops = hops_without_late_redirects(request);
+    let failure_index = hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
+    let (_, failure) = hops[failure_index];
     let (failed_node, problem) = match failure {
         // The node may have found a leader since it replied, or won the election itself.
         Hop::Redirected { by, .. } if cluster.leader() == Some(by) => {
             (by, "wasn't the leader when it was asked")
         }
         Hop::Redirected { by, .. } => (by, "didn't know the leader"),
-        _ => (last_target(&request.hops[..failure_index])?, "didn't reply"),
+        _ => (last_target(&hops[..failure_index])?, "didn't reply"),
     };
 
     let mut mentioned_nodes = vec![failed_node];
-    let has_retried = failure_index + 1 < request.hops.len();
+    let has_retried = failure_index + 1 < hops.len();
     let reaction = if !has_retried {
         "will try again".to_string()
     } else if let Some(Redirect { from, to: Some(to) }) = current_redirect(cluster, request) {

@@ -17,6 +17,19 @@ pub(crate) fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
     })
 }
 
+/// The request's hops, except for redirects from nodes that the client has stopped waiting for. An
+/// old leader sends those when it steps down, and the client ignores them.
+pub(crate) fn hops_without_late_redirects(request: &RequestTrace) -> Vec<(Time, Hop)> {
+    let mut hops = Vec::new();
+    for &(at, hop) in &request.hops {
+        let is_late = matches!(hop, Hop::Redirected { by, .. } if last_target(&hops) != Some(by));
+        if !is_late {
+            hops.push((at, hop));
+        }
+    }
+    hops
+}
+
 pub(crate) fn has_entry(server: &Server, entry: Position) -> bool {
     log_of(server).get(entry.index).is_some_and(|found| found.term == entry.term)
 }

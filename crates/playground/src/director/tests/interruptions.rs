@@ -23,7 +23,7 @@ const GLANCES_PER_INTERRUPTION: u64 = 120;
 /// The average number of glances for which a step is on offer before it's clicked.
 const GLANCES_PER_STEP: u64 = 30;
 
-const REGRESSION_SEEDS: [u64; 3] = [46, 96, 196];
+const REGRESSION_SEEDS: [u64; 4] = [46, 84, 96, 196];
 
 /// A demonstration that a simulated lecturer keeps interrupting.
 struct Lecture {
