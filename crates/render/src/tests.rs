@@ -35,6 +35,8 @@ struct Viewer {
     script: String,
     last_key: Option<String>,
     last_beat: Option<Beat>,
+    /// The nodes that were asking for pre-votes in the previous frame.
+    last_pre_candidates: Vec<NodeId>,
     /// Whether there were only reads and writes so far.
     is_healthy: bool,
 }
@@ -56,6 +58,7 @@ impl Viewer {
             script: format!("cluster {nodes} seed {seed}"),
             last_key: None,
             last_beat: None,
+            last_pre_candidates: Vec::new(),
             is_healthy: false,
         };
         viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
@@ -129,10 +132,9 @@ impl Viewer {
         // A caption is only checked in the frame in which it first appears.
         let beat = self.playground.director().beat().cloned();
         let new_beat = if beat == self.last_beat { None } else { beat.as_ref() };
-        let result = self
-            .check_cards(&frame)
-            .and(self.check_messages(&drawn, has_request))
-            .and(new_beat.map_or(Ok(()), |beat| frame.check_caption(beat)));
+        let result = self.check_cards(&frame).and(self.check_messages(&drawn, has_request)).and(
+            new_beat.map_or(Ok(()), |beat| frame.check_caption(beat, &self.last_pre_candidates)),
+        );
         if let Err(problem) = result {
             let (now, messages) = (self.playground.now(), &frame.motion.messages);
             panic!(
@@ -141,6 +143,10 @@ impl Viewer {
             );
         }
         self.last_beat = beat;
+
+        let nodes = frame.view.nodes.iter();
+        let pre_candidates = nodes.filter(|node| node.role == Some(RoleView::PreCandidate));
+        self.last_pre_candidates = pre_candidates.map(|node| node.id).collect();
     }
 
     fn check_cards(&self, Frame { view, cards, .. }: &Frame) -> Result<(), &'static str> {
@@ -253,7 +259,11 @@ impl Frame {
         subjects::ReplyState { is_in_flight, has_sender_left }
     }
 
-    fn check_caption(&self, beat: &Beat) -> Result<(), &'static str> {
+    fn check_caption(
+        &self,
+        beat: &Beat,
+        last_pre_candidates: &[NodeId],
+    ) -> Result<(), &'static str> {
         subjects::check(beat, &self.view, self.reply_state(beat))?;
 
         let Beat { kind, text, node, .. } = beat;
@@ -293,6 +303,11 @@ impl Frame {
         let agrees = match (kind, client) {
             (BeatKind::Elected | BeatKind::NoOp | BeatKind::Heartbeats, _) => {
                 role == Some(RoleView::Leader)
+            }
+            // The caption can appear early in a frame, and the node can win its pre-vote before the
+            // frame ends. The director then keeps the caption so that it can be read.
+            (BeatKind::PreVote, _) if role == Some(RoleView::Candidate) => {
+                node.is_some_and(|node| last_pre_candidates.contains(&node))
             }
             (BeatKind::PreVote, _) => role == Some(RoleView::PreCandidate),
             (BeatKind::Campaign | BeatKind::Voting, _) => {
@@ -340,7 +355,7 @@ fn ensure(holds: bool, problem: &'static str) -> Result<(), &'static str> {
 #[test]
 fn the_picture_shows_what_the_caption_says() {
     // These seeds are checked even when the sweep is short.
-    let extra_seeds = [232, 344, 421, 669];
+    let extra_seeds = [232, 344, 421, 496, 669];
 
     for seed in (0..sweep::size(18, 900)).chain(extra_seeds) {
         check_random_commands(seed);
