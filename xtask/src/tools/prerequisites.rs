@@ -4,6 +4,7 @@
 //! a task can't run. The missing ones are then installed in parallel.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::thread;
 
 use anyhow::{Result, bail};
@@ -14,7 +15,7 @@ use super::other_browsers::OtherBrowsers;
 use super::rust::ToolchainComponent;
 use super::system::{self, Package};
 use super::tool::{Source, Tool};
-use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft};
+use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft, output_words};
 use crate::output::prefix::PrefixedOutput;
 
 /// The C compiler that links for [`WINDOWS_TARGET`].
@@ -30,6 +31,8 @@ pub(crate) enum Prerequisite {
     Bindgen,
     Browser,
     OtherBrowsers,
+    /// The font that the layout tests and the screenshots expect on Linux.
+    Font,
     /// A system on which Kvorum can control processes.
     Unix,
     /// A third-party file that the user has to download. The fields are its path within the
@@ -94,7 +97,7 @@ pub fn install_for_release(root: &Path, builds_app: bool, triple: Option<&str>) 
 pub(crate) fn install_for_browser_automation(root: &Path) -> Result<(Toolbox, Browser)> {
     let mut needs = for_release_build();
     needs.extend(tools([catalog::axe(), catalog::etcd(), catalog::go()]));
-    needs.extend([Prerequisite::Bindgen, Prerequisite::Browser]);
+    needs.extend([Prerequisite::Bindgen, Prerequisite::Browser, Prerequisite::Font]);
 
     let toolbox = install_for_task(root, needs)?;
     Ok((toolbox, Browser::for_many_pages()?))
@@ -264,6 +267,7 @@ impl Prerequisite {
             Self::Bindgen => "wasm-bindgen",
             Self::Browser => "browser",
             Self::OtherBrowsers => "Firefox and WebKit",
+            Self::Font => system::LIBERATION_SANS.name,
             Self::Unix => "Unix",
             Self::File(path, _) => path,
         }
@@ -313,6 +317,11 @@ impl Prerequisite {
             Self::OtherBrowsers if OtherBrowsers::find().is_some() => Availability::Present,
             Self::OtherBrowsers => installable_if(system::can_install(), &system::OTHER_BROWSERS),
 
+            Self::Font if !cfg!(target_os = "linux") || has_font(system::LIBERATION_SANS.name) => {
+                Availability::Present
+            }
+            Self::Font => installable_if(system::can_install(), &system::LIBERATION_SANS),
+
             Self::Unix if cfg!(unix) => Availability::Present,
             Self::Unix => Availability::Missing(
                 "Kvorum can't control processes on Windows. Install WSL with `wsl --install`, and \
@@ -339,6 +348,7 @@ impl Prerequisite {
             Self::Bindgen => bindgen::build(toolbox, &log),
             Self::Browser => browser::install(toolbox, &log),
             Self::OtherBrowsers => install_system_package(&system::OTHER_BROWSERS, &log),
+            Self::Font => install_system_package(&system::LIBERATION_SANS, &log),
             Self::Unix | Self::File(..) => unreachable!("they are never installable"),
         };
 
@@ -355,10 +365,16 @@ impl Prerequisite {
             Self::Rust(part) => part.install_advice(),
             Self::System(_, package) => package.install_advice(),
             Self::Browser => system::CHROMEDRIVER.install_advice(),
+            Self::Font => system::LIBERATION_SANS.install_advice(),
             _ => return format!("{message}."),
         };
         format!("{message}, or install it with {advice}")
     }
+}
+
+/// Whether fontconfig knows this font family.
+fn has_font(family: &str) -> bool {
+    !output_words(Command::new("fc-list").arg(family)).is_empty()
 }
 
 /// Checks whether this system can install a tool from `source`. If it can't, the advice is about

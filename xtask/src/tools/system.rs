@@ -50,6 +50,18 @@ pub(super) const OTHER_BROWSERS: Package = Package {
     website: "https://webkitgtk.org",
 };
 
+/// The layout tests expect a font of ordinary width. Without this one, a minimal Linux system falls
+/// back to the much wider DejaVu Sans.
+pub(super) const LIBERATION_SANS: Package = Package {
+    name: "Liberation Sans",
+    apt: "fonts-liberation",
+    dnf: "liberation-sans-fonts",
+    pacman: "ttf-liberation",
+    brew: "",
+    winget: "",
+    website: "https://github.com/liberationfonts",
+};
+
 pub(crate) const GIT: Package = Package {
     name: "git",
     apt: "git",

@@ -212,7 +212,7 @@ impl Step {
 
     /// Everything that has to be installed or available before the step can run.
     pub(super) fn prerequisites(self) -> Vec<Prerequisite> {
-        use Prerequisite::{Bindgen, Browser, File, OtherBrowsers, Rust, System, Unix};
+        use Prerequisite::{Bindgen, Browser, File, Font, OtherBrowsers, Rust, System, Unix};
         let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
         match self {
             Self::Playground | Self::Doc | Self::Commands => Vec::new(),
@@ -239,7 +239,7 @@ impl Step {
             Self::Windows => vec![Rust(ToolchainComponent::Clippy), rust_target(WINDOWS_TARGET)],
             // These tests also serve the app, with and without Trunk, and package a release.
             Self::EndToEnd => {
-                let system = vec![Unix, Browser, System("curl", CURL)];
+                let system = vec![Unix, Browser, Font, System("curl", CURL)];
                 [
                     system,
                     for_release_build(),
@@ -251,10 +251,11 @@ impl Step {
             }
             Self::WasmPack => [Self::Wasm.prerequisites(), tools([wasm_pack()])].concat(),
             Self::TrunkRelease => {
-                [vec![rust_target(WASM_TARGET), Browser], for_trunk(), tools([axe()])].concat()
+                [vec![rust_target(WASM_TARGET), Browser, Font], for_trunk(), tools([axe()])]
+                    .concat()
             }
             Self::Engines => {
-                [vec![Unix, OtherBrowsers], for_release_build(), tools([geckodriver(), go()])]
+                [vec![Unix, OtherBrowsers, Font], for_release_build(), tools([geckodriver(), go()])]
                     .concat()
             }
         }
