@@ -5,6 +5,7 @@ pub(crate) mod axe;
 mod badges;
 mod pictures;
 mod projector;
+mod roles;
 mod screens;
 mod sizes;
 mod states;

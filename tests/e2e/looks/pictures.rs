@@ -200,7 +200,7 @@ fn baseline_folder() -> PathBuf {
 }
 
 /// Sets the page in the test's own fonts, without hinting, and hides the blinking caret.
-async fn load_fonts(page: &Page) -> WebDriverResult<()> {
+pub(super) async fn load_fonts(page: &Page) -> WebDriverResult<()> {
     let face = |family: &str, weight: &str, font: &[u8]| -> Value {
         json!([family, weight, Base64::encode_string(font)])
     };
