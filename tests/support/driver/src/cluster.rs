@@ -43,8 +43,8 @@ impl Page {
     pub async fn wait_for_same_digest(&self, nodes: &[u32]) -> WebDriverResult<String> {
         const COMMON_DIGEST: &str = "(...nodes) => {
             const text = node => document.getElementById(`card-${node}`)?.innerText ?? '';
-            const isDigest = word => word.length === 5 && word.startsWith('#');
-            const digests = nodes.map(node => text(node).split(/\\s+/).find(isDigest));
+            // WebKit puts no space between a digest and the hidden text before it.
+            const digests = nodes.map(node => text(node).match(/#[0-9a-f]{4}\\b/)?.[0]);
             return digests.every(digest => digest === digests[0]) && digests[0];
         }";
 
