@@ -6,6 +6,7 @@
 
 mod catch_up;
 mod film;
+mod first_screen;
 mod frames;
 mod grading;
 mod handout;
@@ -17,6 +18,7 @@ mod serve;
 mod store;
 #[cfg(target_os = "linux")]
 mod store_speed;
+mod tutorial;
 
 use driver::Outcome;
 

@@ -1,19 +1,20 @@
-//! Pictures of the release page in known states, to look at and for the documents.
+//! Takes screenshots of a release build of the app, for design reviews and for the manual.
 //!
-//! `cargo xtask screenshots` runs it. The states are in `tests/support/driver/src/states`.
-//! `KVORUM_STATE=charts,walls` takes pictures of those only.
+//! `cargo xtask screenshots` runs this. Most screenshots show one of the known states in
+//! `tests/support/driver/src/states`. To take only some of them, list their names, as in
+//! `KVORUM_STATE=charts,film`.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use driver::states::{
-    DisplayMode, STATES, WindowSize, resize_and_wait_for_layout, screenshot_name,
-    set_scheme_and_wait_for_paint,
+    DisplayMode, STATES, State, WindowSize, resize_and_wait_for_layout, screenshot_name,
+    set_scheme_and_wait_for_paint, wait_for_frames,
 };
 use driver::{ColorScheme, KvorumServer, Outcome, Page, Window, files};
 use thirtyfour::error::WebDriverResult;
 
-use crate::film;
+use crate::{film, first_screen, tutorial};
 
 const SIZES: [WindowSize; 3] = [(1440, 900), (1280, 720), (390, 844)];
 
@@ -26,22 +27,27 @@ pub(crate) async fn run() -> Outcome {
             let only = env::var("KVORUM_STATE").ok();
             let wanted =
                 |name: &str| only.as_ref().is_none_or(|only| only.split(',').any(|it| it == name));
-            let mut run = None;
+            let mut open_run = None;
+            let mut previous_display = None;
             for state in STATES.iter().filter(|state| wanted(state.name)) {
-                if run.replace(state.run) != Some(state.run) {
+                if open_run.replace(state.run) != Some(state.run) {
                     state.run.open(page).await?;
                 }
-                let is_projected = matches!(
-                    state.name,
-                    "projector" | "the spotlight" | "no spotlight" | "the blackboard"
-                );
-                let shown = if is_projected { DisplayMode::Projector } else { DisplayMode::Study };
-                state.show(page, shown).await?;
+                let display = display_mode(state);
+                if previous_display.replace(display) != Some(display) {
+                    close_dialogs(page).await?;
+                }
+                state.show(page, display).await?;
                 take(page, &folder, |size, scheme| state.screenshot_name(size, scheme)).await?;
             }
             if wanted("film") {
                 film::record(page, &folder.join("film.gif")).await?;
+            }
+            if wanted("first screen") {
                 of_first_screen(page, &folder).await?;
+            }
+            if wanted("tutorial") {
+                of_tutorial(page, &folder).await?;
             }
             if wanted("etcd") {
                 of_real_processes(page, &folder).await?;
@@ -51,16 +57,41 @@ pub(crate) async fn run() -> Outcome {
         .await
 }
 
+/// Most screenshots have both drawers open, since that's when space is tightest. The ones in the
+/// manual show the app as a reader will find it.
+fn display_mode(state: &State) -> DisplayMode {
+    match state.name {
+        "projector" | "the spotlight" | "no spotlight" => DisplayMode::Projector,
+        "partition" | "a famous run" | "a question" | "a challenge" | "the blackboard"
+        | "the comparison" | "the desk" => DisplayMode::Watch,
+        _ => DisplayMode::Study,
+    }
+}
+
+/// Closes any dialogs, because they block the shortcuts that change the display mode.
+async fn close_dialogs(page: &Page) -> WebDriverResult<()> {
+    page.run_js("document.querySelectorAll('dialog[open]').forEach(it => it.close())").await?;
+    wait_for_frames(page, 2).await
+}
+
 /// The first screen, while a second write is being replicated.
 async fn of_first_screen(page: &Page, folder: &Path) -> Outcome {
-    film::open_with_leader(page, "first-screen").await?;
+    first_screen::open_with_leader(page, "first-screen").await?;
     page.click("button", "Set").await?;
-    film::step_until(page, film::APPLIED_VALUE, 5).await?;
+    first_screen::step_until(page, first_screen::APPLIED_VALUE, 5).await?;
 
     page.fill("Value", "Rome").await?;
     page.click("button", "Set").await?;
-    film::step_until(page, ".block[data-entry='3'][data-safety=disk]", 1).await?;
+    first_screen::step_until(page, ".block[data-entry='3'][data-safety=disk]", 1).await?;
     take(page, folder, |size, scheme| screenshot_name("first-screen", size, scheme)).await?;
+    Ok(())
+}
+
+/// The failing run that the tutorial for `kvorum test` finds.
+async fn of_tutorial(page: &Page, folder: &Path) -> Outcome {
+    let temporary = tempfile::tempdir()?;
+    let _server = tutorial::open_failing_run(page, temporary.path()).await?;
+    take(page, folder, |size, scheme| screenshot_name("tutorial", size, scheme)).await?;
     Ok(())
 }
 

@@ -13,7 +13,7 @@ use crate::tasks::test::commands::{chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
 /// The screenshots that the manual uses, by their names in `target/screenshots/` and in `docs/`.
-const DOCS_SCREENSHOTS: [(&str, &str); 12] = [
+const DOCS_SCREENSHOTS: [(&str, &str); 14] = [
     ("film.gif", "kvorum.gif"),
     ("first-screen-1440x900-light.png", "kvorum-light.png"),
     ("etcd-1280x720-light.png", "etcd-light.png"),
@@ -21,11 +21,13 @@ const DOCS_SCREENSHOTS: [(&str, &str); 12] = [
     ("a-famous-run-1280x720-light.png", "learn/counterexample.png"),
     ("a-failed-stage-1280x720-light.png", "learn/build-it.png"),
     ("the-comparison-1280x720-light.png", "learn/protocols.png"),
+    ("practice-feedback-1280x720-light.png", "learn/practice.png"),
     ("a-question-1280x720-light.png", "teach/question.png"),
     ("a-challenge-1280x720-light.png", "teach/challenge.png"),
     ("projector-1280x720-light.png", "teach/projector.png"),
     ("the-blackboard-1280x720-light.png", "teach/blackboard.png"),
     ("the-desk-1280x720-light.png", "teach/desk.png"),
+    ("tutorial-1280x720-light.png", "test-your-system/failed-run.png"),
 ];
 
 pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
