@@ -56,7 +56,7 @@ pub(crate) async fn mistakes(page: &Page, report: &mut Map<String, Value>) -> Ou
         let began = now(page).await?;
         page.click("button", "Find a counterexample").await?;
         page.wait_for_text("Found after").await?;
-        page.wait_for_report("First incorrect ").await?;
+        page.wait_for_report("First wrong ").await?;
         let (seconds, said) = (now(page).await? - began, page.text_of("group", "Report").await?);
         let is_right = said.contains(field("line")) && said.contains(field("said"));
         let actions = number_before(&said, " action").unwrap_or_default();
