@@ -410,7 +410,9 @@ async fn the_projector_window_shows_the_lesson_while_the_teacher_sees_the_notes(
             let read_guide = async || {
                 let shown =
                     page.run_js("return document.querySelector('.guide-text').innerText").await?;
-                Ok(shown.as_str().filter(|shown| !shown.is_empty()).map(str::to_owned))
+                // The window shows a placeholder until the teacher's run has arrived.
+                let is_step = |text: &&str| !text.is_empty() && !text.starts_with("Waiting for");
+                Ok(shown.as_str().filter(is_step).map(str::to_owned))
             };
             let shown = page.wait_until("the guide's text", read_guide).await?;
             let expected = for_all(&guide_text);
