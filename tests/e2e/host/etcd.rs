@@ -8,6 +8,8 @@ use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::processes::{hold_message, set_city_with_retries, wait_for_matching_logs};
+
 /// Reads a key from a member with `etcdctl`.
 fn read_with_etcdctl(data: &Path, node: &str, key: &str) -> String {
     let cluster = fs::read_to_string(data.join("cluster.json")).expect("the addresses");
@@ -42,7 +44,7 @@ async fn an_etcd_cluster_accepts_writes_after_faults_and_exits_with_the_server()
     Window::LAPTOP
         .open_at(&format!("{}/?mode=study", addresses[0]), async |page| {
             // At this latency, the first leader may be deposed before the others hear of it.
-            super::nodes::wait_for_matching_logs(page).await?;
+            wait_for_matching_logs(page).await?;
             let leader = page.wait_for_leader_except(&[]).await?;
             page.wait_for_text("etcd 3.").await?;
 
@@ -58,9 +60,9 @@ async fn an_etcd_cluster_accepts_writes_after_faults_and_exits_with_the_server()
             drop_a_message(page).await?;
             isolate_leader_and_heal(page, next_leader).await?;
 
-            // The cluster still accepts writes.
-            page.submit_set("city", "Rome", next_leader).await?;
-            page.wait_for_response("set city Rome", "success").await?;
+            // The cluster still accepts writes, and they reach the member that was cut off.
+            set_city_with_retries(page, "Rome").await?;
+            page.wait_for_stored_value(next_leader, "Rome").await?;
             assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
@@ -78,36 +80,12 @@ async fn an_etcd_cluster_accepts_writes_after_faults_and_exits_with_the_server()
     panic!("{} processes are left over", count_processes(data.path()));
 }
 
-/// Closes a message's card if the message was delivered before the card could hold it.
-pub(super) const CLOSE_CARD_IF_DELIVERED: &str =
-    "const card = document.querySelector('.fault-card');
-    if (card?.textContent.includes('too late to hold')) card.querySelector('button').click();";
-
-/// Opens the card of a message in flight, which holds the message, and clicks *Drop*.
+/// Drops a message in flight, and waits until its card no longer covers the cluster.
 async fn drop_a_message(page: &Page) -> Outcome {
-    page.wait_until("a message that was dropped", async || {
-        page.run_js(CLOSE_CARD_IF_DELIVERED).await?;
-        if page.run_js("return !document.querySelector('.opened :is(.menu, .fault-card)')").await?
-            == Value::Bool(true)
-        {
-            page.press_keys("m").await?;
-        }
-
-        // Take the newest message, so that it is held before it arrives.
-        page.run_js(
-            "[...document.querySelectorAll('.message-list .menu-item:has(small)')].at(-1)?.click()",
-        )
-        .await?;
-        let drop_button = "[...document.querySelectorAll('.fault-card button')].find(it => \
-            it.textContent === 'Drop')";
-        page.run_js(&format!("{drop_button}?.click()")).await?;
-
-        // On a busy machine the message may arrive before the click does, and another one is tried.
-        let is_lost =
-            "return document.body.innerText.includes('is lost because it was dropped manually')";
-        Ok((page.run_js(is_lost).await? == Value::Bool(true)).then_some(()))
-    })
-    .await?;
+    hold_message(page, "").await?;
+    page.click("button", "Drop").await?;
+    page.wait_for_text("is lost because it was dropped manually").await?;
+    page.wait_until_text_gone("Deliver now").await?;
     Ok(())
 }
 

@@ -9,6 +9,7 @@ mod nodes;
 mod offline;
 mod placeholder;
 mod preview;
+mod processes;
 mod release;
 #[cfg(unix)]
 mod restart;

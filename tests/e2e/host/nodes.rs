@@ -1,9 +1,9 @@
 //! Tests `kvorum nodes`, which shows a cluster of processes that run the user's own program.
 
 use driver::{KvorumServer, Outcome, Page, Window, files};
-use serde_json::{Value, json};
 use test_support::sweep;
 
+use super::processes::{hold_message, set_city_with_retries, wait_for_matching_logs};
 use crate::binary;
 use crate::looks::axe::Axe;
 
@@ -71,39 +71,6 @@ async fn check_recovery_from_crash_and_partition(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// Waits until all three nodes know that their logs are committed.
-pub(super) async fn wait_for_matching_logs(page: &Page) -> Outcome {
-    const LOGS_MATCH: &str = "() => {
-        const ends = [1, 2, 3]
-            .map(node => document.querySelector(`#card-${node} .block:last-child`));
-        return ends.every(end =>
-            end?.dataset.safety === 'committed' && end.dataset.entry === ends[0].dataset.entry);
-    }";
-    page.wait_for_js("the same committed entry at the end of all logs", LOGS_MATCH, &[]).await?;
-    Ok(())
-}
-
-/// Sets a key. Real processes may hold an election at any time, and Raft may then reject a write or
-/// leave it unanswered. So this waits, as a client does, until one of its writes succeeds.
-async fn set_city_with_retries(page: &Page, city: &str) -> Outcome {
-    const RESPONSE_TONE: &str = "line => {
-        const tone = document.querySelector(`[aria-label='Request ${line}']`)?.dataset.tone;
-        return tone !== 'waiting' && tone;
-    }";
-
-    let mut attempt = 0;
-    let try_write = async || {
-        attempt += 1;
-        let value = format!("{city}{attempt}");
-        page.submit_set("city", &value, page.wait_for_leader_except(&[]).await?).await?;
-        let tone = page
-            .wait_for_js("an answer", RESPONSE_TONE, &[json!(format!("set city {value}"))])
-            .await?;
-        Ok((tone == "success").then_some(()))
-    };
-    Ok(page.wait_until(&format!("a successful write of {city}"), try_write).await?)
-}
-
 /// A program that gossips, prints unrelated output on n2, and exits on a write.
 const GOSSIP_PROGRAM: &str = r#"
 import json, sys
@@ -140,7 +107,8 @@ async fn a_non_raft_program_is_shown_with_its_messages_and_errors() -> Outcome {
             assert!(raft_words.iter().all(|word| !shown.to_lowercase().contains(word)), "{shown}");
 
             // A message's card shows its JSON, with any HTML as plain text.
-            hold_gossip_message(page).await?;
+            page.select_target_node("n1").await?;
+            hold_message(page, "gossip").await?;
             page.wait_for_text(r#"{"type": "gossip", "news": "<b>bold</b>"}"#).await?;
             Axe::new().assert_no_violations(page, "the card of a program's message").await?;
 
@@ -155,28 +123,4 @@ async fn a_non_raft_program_is_shown_with_its_messages_and_errors() -> Outcome {
             Ok(())
         })
         .await
-}
-
-/// Opens a gossip message's card, which holds the message. If it's delivered first, sends another.
-async fn hold_gossip_message(page: &Page) -> Outcome {
-    // Takes the next step toward an open card, and returns whether a message is being held.
-    const TRY_TO_HOLD: &str = "
-        const named = (part, start) => [...document.querySelectorAll(part)]
-            .findLast(it => it.textContent.startsWith(start));
-        if (named('.fault-card .passage small', 'sent')?.textContent.includes('held')) return true;
-        if (document.querySelector('.fault-card')) return false;
-        if (!document.querySelector('.message-list')) named('button', 'Messages…').click();
-        const gossip = named('.message-list .menu-item', 'gossip');
-        if (gossip) gossip.click();
-        else if (named('.message-list small', 'No message'))
-            named('.request-bar button', 'Get').click();
-        return false;";
-
-    page.select_target_node("n1").await?;
-    let is_held = async || {
-        page.run_js(super::etcd::CLOSE_CARD_IF_DELIVERED).await?;
-        Ok((page.run_js(TRY_TO_HOLD).await? == Value::Bool(true)).then_some(()))
-    };
-    page.wait_until("a message that is held", is_held).await?;
-    Ok(())
 }
