@@ -10,7 +10,7 @@ use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind};
 use crate::director::queries::quorum;
 use crate::director::queries::requests::{
-    has_entry, hops_without_late_redirects, last_target, target,
+    has_entry, hops_newest_first, last_hop, latest_target, target,
 };
 
 /// Formats an operation for use in a caption, as in `` `city = Oslo` `` or `` `get city` ``.
@@ -49,8 +49,8 @@ fn latest_entry(cluster: &Cluster, request: &RequestTrace) -> Option<Position> {
 
 /// The entry that was most recently appended for this request, whether or not it has survived.
 fn last_appended(request: &RequestTrace) -> Option<Position> {
-    request.hops.iter().rev().find_map(|(_, hop)| match hop {
-        Hop::Appended { position, .. } => Some(*position),
+    hops_newest_first(request).find_map(|hop| match hop {
+        Hop::Appended { position, .. } => Some(position),
         _ => None,
     })
 }
@@ -69,10 +69,6 @@ fn is_undelivered(cluster: &Cluster, request: &RequestTrace) -> bool {
     let is_in_flight =
         flights.any(|flight| matches!(&flight.body, Body::Request(sent) if sent.id == request.id));
     !is_in_flight && !may_be_queued
-}
-
-pub(crate) fn last_hop(request: &RequestTrace) -> Option<Hop> {
-    request.hops.last().map(|(_, hop)| *hop)
 }
 
 /// Whether this hop ends a failed attempt. A redirect that names the leader isn't a failure.
@@ -241,16 +237,19 @@ fn current_redirect(cluster: &Cluster, request: &RequestTrace) -> Option<Redirec
         return None;
     }
 
-    match hops_without_late_redirects(request)[..] {
-        [.., (_, Hop::Redirected { by, leader })] => Some(Redirect { from: by, to: leader }),
+    let mut hops = hops_newest_first(request);
+    let last = hops.next()?;
+    let previous = hops.next();
+    match (previous, last) {
+        (_, Hop::Redirected { by, leader }) => Some(Redirect { from: by, to: leader }),
         // A client doesn't follow a redirect to a leader that has kept it waiting for too long.
-        [.., (_, Hop::Redirected { by, leader: Some(leader) }), (_, Hop::Sent { to, .. })]
+        (Some(Hop::Redirected { by, leader: Some(leader) }), Hop::Sent { to, .. })
             if to == leader =>
         {
             Some(Redirect { from: by, to: Some(leader) })
         }
         // The request is still in flight, so predict how its target will respond.
-        [.., (_, Hop::Sent { to: target, .. })] => {
+        (_, Hop::Sent { to: target, .. }) => {
             let node = cluster.server(target)?.node()?;
             (!node.is_leader()).then(|| Redirect { from: target, to: node.leader() })
         }
@@ -342,20 +341,19 @@ fn caption_for_dead_end(
 /// If an attempt at this request has failed, returns a caption that says what went wrong and what
 /// the client is doing about it. `target` is the node that the request was last sent to.
 fn caption_if_retrying(cluster: &Cluster, request: &RequestTrace, target: NodeId) -> Option<Beat> {
-    let hops = hops_without_late_redirects(request);
-    let failure_index = hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
-    let (_, failure) = hops[failure_index];
+    let mut failure_and_earlier = hops_newest_first(request).skip_while(|hop| !is_failure(*hop));
+    let failure = failure_and_earlier.next()?;
     let (failed_node, problem) = match failure {
         // The node may have found a leader since it replied, or won the election itself.
         Hop::Redirected { by, .. } if cluster.leader() == Some(by) => {
             (by, "wasn't the leader when it was asked")
         }
         Hop::Redirected { by, .. } => (by, "didn't know the leader"),
-        _ => (last_target(&hops[..failure_index])?, "didn't reply"),
+        _ => (latest_target(failure_and_earlier)?, "didn't reply"),
     };
 
     let mut mentioned_nodes = vec![failed_node];
-    let has_retried = failure_index + 1 < hops.len();
+    let has_retried = !last_hop(request).is_some_and(is_failure);
     let reaction = if !has_retried {
         "will try again".to_string()
     } else if let Some(Redirect { from, to: Some(to) }) = current_redirect(cluster, request) {

@@ -8,7 +8,7 @@ use super::situation::manual_requests;
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum;
-use crate::director::queries::requests::{has_entry, last_target};
+use crate::director::queries::requests::{has_entry, hops_newest_first, last_hop, latest_target};
 
 /// A pending request that a leader has appended to its log.
 struct Proposal<'a> {
@@ -20,7 +20,7 @@ struct Proposal<'a> {
 /// The newest manual request, if a leader has appended it and is waiting for it to commit.
 fn latest_proposal(cluster: &Cluster) -> Option<Proposal<'_>> {
     let request = manual_requests(cluster).last()?;
-    let Hop::Appended { by, position } = requests::last_hop(request)? else { return None };
+    let Hop::Appended { by, position } = last_hop(request)? else { return None };
     Some(Proposal { request, leader: by, entry: position })
 }
 
@@ -91,18 +91,17 @@ fn has_entries_in_flight(cluster: &Cluster, sender: NodeId) -> bool {
 #[inline(never)]
 pub(crate) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Beat> {
     let request = manual_requests(cluster).find(|request| request.id == id)?;
-    let [earlier_hops @ .., (_, Hop::Sent { to: target, .. })] = &request.hops[..] else {
-        return None;
-    };
-    if !earlier_hops.iter().any(|(_, hop)| requests::is_failure(*hop)) {
+    let Hop::Sent { to: target, .. } = last_hop(request)? else { return None };
+    let earlier_hops = || hops_newest_first(request).skip(1);
+    if !earlier_hops().any(requests::is_failure) {
         return None;
     }
 
     let running_node = |id| cluster.running_nodes().find(|node| node.id() == id);
-    let previous = running_node(last_target(earlier_hops)?)?;
-    let has_crossed = cluster.network().is_cut(previous.id(), *target)
+    let previous = running_node(latest_target(earlier_hops())?)?;
+    let has_crossed = cluster.network().is_cut(previous.id(), target)
         && !quorum::has_majority(cluster, previous)
-        && quorum::has_majority(cluster, running_node(*target)?);
+        && quorum::has_majority(cluster, running_node(target)?);
     if !has_crossed {
         return None;
     }
@@ -112,6 +111,6 @@ pub(crate) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Bea
         requests::client_name(request),
         requests::operation_label(&request.operation)
     );
-    let beat = Beat::new(BeatKind::RetryAcrossSplit, Some(*target), text).with_request(id);
-    Some(beat.claiming(Claim::HasCuts(true)).claiming(Claim::ReachesMajority(*target)))
+    let beat = Beat::new(BeatKind::RetryAcrossSplit, Some(target), text).with_request(id);
+    Some(beat.claiming(Claim::HasCuts(true)).claiming(Claim::ReachesMajority(target)))
 }
