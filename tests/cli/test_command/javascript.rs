@@ -256,7 +256,7 @@ fn a_flag_that_is_unknown_or_does_not_apply_to_javascript_is_rejected() {
         error: --nodes below 3 or above 7 only applies to programs that run as separate processes.
         If this is a Node.js program that speaks Maelstrom's protocol, run: kvorum test node raft.js
         $ kvorum test raft.js --runs 0
-        error: invalid value '0' for '--runs <COUNT>': 0 is not in 1..=4294967295
+        error: invalid value '0' for '--runs <COUNT>': expected a whole number that's at least 1
         For more information, try '--help'.
     "#]]
     .assert_eq(&errors);

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use anyhow::{Error, anyhow};
 use clap::error::ContextKind;
-use clap::{Args, Command, value_parser};
+use clap::{Args, Command};
 use kvorum_lab::Lab;
 use kvorum_process::fault_injection::{Workload, parse_duration};
 use kvorum_search::{Fault, FaultChoice, MAX_SWARM_NODES};
 use kvorum_sim::check::Property;
 use kvorum_sim::program::module::Part;
 
-use super::maelstrom::MaelstromArgs;
+use super::maelstrom::{MaelstromArgs, parse_count};
 use crate::commands::swarm::parse_property;
 use crate::files::lab::{self, parse_part};
 use crate::files::output::inputs_of_command;
@@ -45,7 +45,7 @@ pub(crate) struct TestArgs {
     time_limit: Option<Duration>,
     /// Stop after this many runs in simulated time. The search uses a single core so that it gives
     /// the same result on every machine
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "COUNT", value_parser = parse_count)]
     pub(super) runs: Option<u32>,
     /// The random seed used to generate faults. The default is 0 in simulated time. In real time,
     /// Kvorum picks a new seed for each test

@@ -1,10 +1,11 @@
 //! The flags of `maelstrom test`. Each works with any program in real time; `--bin` also brings
 //! Maelstrom's defaults and [conventions](Conventions).
 
+use std::num::IntErrorKind;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use clap::{Args, ValueEnum, value_parser};
+use clap::{Args, ValueEnum};
 use kvorum_process::fault_injection::{Plan, Topology, Workload, parse_duration};
 use kvorum_process::maelstrom::{Conventions, LatencyDistribution, MessageLog};
 
@@ -49,7 +50,7 @@ pub(super) struct MaelstromArgs {
     #[arg(long, value_enum, value_name = "SHAPE")]
     latency_dist: Option<LatencyDistribution>,
     /// Run the test up to this many times, stopping at the first run that doesn't pass
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "COUNT", value_parser = parse_count)]
     pub(super) test_count: Option<u32>,
     /// Print the lines that the nodes write to stderr
     #[arg(long)]
@@ -64,13 +65,13 @@ pub(super) struct MaelstromArgs {
     #[arg(long, value_name = "MODELS")]
     consistency_models: Option<String>,
     /// Ignored, because it only applies to workloads that Kvorum doesn't support
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "COUNT", value_parser = parse_count)]
     key_count: Option<u32>,
     /// Ignored, because it only applies to workloads that Kvorum doesn't support
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "COUNT", value_parser = parse_count)]
     max_txn_length: Option<u32>,
     /// Ignored, because it only applies to workloads that Kvorum doesn't support
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "COUNT", value_parser = parse_count)]
     max_writes_per_key: Option<u32>,
 }
 
@@ -201,6 +202,16 @@ fn parse_concurrency(text: &str) -> Result<Concurrency> {
             "expected a number from 1 to {MAX_CONCURRENCY}, such as 10, or 2n for two clients per \
              node"
         ),
+    }
+}
+
+pub(super) fn parse_count(text: &str) -> Result<u32> {
+    match text.parse() {
+        Ok(count @ 1..) => Ok(count),
+        Err(error) if *error.kind() == IntErrorKind::PosOverflow => {
+            bail!("expected a number up to {}", u32::MAX)
+        }
+        _ => bail!("expected a whole number that's at least 1"),
     }
 }
 
