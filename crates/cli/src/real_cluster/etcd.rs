@@ -1,6 +1,7 @@
 //! Starts a real etcd cluster, either to show it in the app or to run scripts on it.
 
 use std::env;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -171,11 +172,28 @@ pub(crate) fn find_executable() -> Result<PathBuf> {
 
 /// Returns the default data folder for `kvorum etcd`, which is kept so that the cluster can resume.
 pub(crate) fn default_data_folder() -> Result<PathBuf> {
-    let data_home = match env::var_os("XDG_DATA_HOME") {
-        Some(folder) => PathBuf::from(folder),
-        None => env::home_dir()
+    data_folder_under(env::var_os("XDG_DATA_HOME"))
+}
+
+fn data_folder_under(xdg_data_home: Option<OsString>) -> Result<PathBuf> {
+    // The XDG specification treats an empty variable like one that isn't set.
+    let data_home = match xdg_data_home {
+        Some(folder) if !folder.is_empty() => PathBuf::from(folder),
+        _ => env::home_dir()
             .context("Couldn't find your home folder. Use --data to choose a data folder.")?
             .join(".local/share"),
     };
     Ok(data_home.join("kvorum/etcd"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::data_folder_under;
+
+    #[test]
+    fn an_empty_xdg_data_home_is_ignored() {
+        let folder = data_folder_under(Some("".into())).unwrap();
+
+        assert_eq!(folder, data_folder_under(None).unwrap());
+    }
 }
