@@ -30,12 +30,14 @@ pub(crate) async fn run() -> Outcome {
             let mut open_run = None;
             let mut previous_display = None;
             for state in STATES.iter().filter(|state| wanted(state.name)) {
-                if open_run.replace(state.run) != Some(state.run) {
+                if open_run != Some(state.run) {
                     state.run.open(page).await?;
+                    open_run = Some(state.run);
                 }
                 let display = display_mode(state);
-                if previous_display.replace(display) != Some(display) {
+                if previous_display != Some(display) {
                     close_dialogs(page).await?;
+                    previous_display = Some(display);
                 }
                 state.show(page, display).await?;
                 take(page, &folder, |size, scheme| state.screenshot_name(size, scheme)).await?;

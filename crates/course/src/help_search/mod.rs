@@ -3,8 +3,8 @@
 //!
 //! `words.rs` turns text into tokens, and `index.rs` uses the tokens to rank the passages.
 //!
-//! The search matches words rather than meanings. It doesn't use an embedding model, because even a
-//! small one such as all-MiniLM-L6-v2 is several times the size of the app.
+//! The search matches words rather than meanings. It doesn't use an embedding model, because every
+//! student would have to download it.
 
 pub(crate) mod faq;
 mod index;
