@@ -137,7 +137,7 @@ impl Component for App {
 
     fn update(&mut self, _ctx: &Context<Self>, message: Message) -> bool {
         if matches!(message, Message::NewRun) {
-            self.announcer.reset();
+            self.announcer.reset(&*self.handles.session.shown());
         }
 
         match message {

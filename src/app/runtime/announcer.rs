@@ -116,9 +116,12 @@ impl Announcer {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
     }
 
-    /// Starts over for a new cluster. The jump count and the rate limit carry over.
-    pub(crate) fn reset(&mut self) {
+    /// Starts over for a new cluster, skipping whatever is already in its event log, such as a
+    /// lesson's setup. The jump count and the rate limit carry over.
+    pub(crate) fn reset(&mut self, cluster: &dyn ViewSource) {
+        let last_line = cluster.lines(0).next_back();
         *self = Self {
+            next_sentence_id: last_line.map_or(0, |line| line.sentence().id + 1),
             jump_count: self.jump_count,
             announced_at_ms: self.announced_at_ms,
             ..Self::default()

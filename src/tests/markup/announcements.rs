@@ -5,7 +5,9 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{
     AnswerKind, AnswerView, MessageEnd, RequestTraceView, Sentence, Summary, Topic,
 };
+use kvorum_playground::{Input, Playground};
 use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
 
 use crate::app::runtime::announcer::Announcer;
 
@@ -54,4 +56,18 @@ fn important_events_are_announced_once_and_at_a_limited_rate() {
 
     // After two seconds, the response is announced without repeating the earlier events.
     expect!["set color blue: success."].assert_eq(announcer.announce(12_000.0));
+}
+
+#[test]
+fn faults_from_before_a_run_was_opened_are_not_announced() {
+    let mut playground = Playground::new(3, 1);
+    playground.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap();
+    let mut announcer = Announcer::default();
+    announcer.reset(&playground);
+
+    playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
+    announcer.update(&playground, &playground.view(), 10_000.0);
+
+    expect!["n2 is killed and loses everything that wasn't saved to disk."]
+        .assert_eq(&announcer.announcement);
 }
