@@ -17,9 +17,11 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, LinkChange, Timing, Workload, timing_warning};
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
+use crate::browser::focus;
 use crate::cluster::faults::chaos::Chaos;
 use crate::cluster::faults::partition::Partition;
 use crate::model::keys::Shortcut;
+use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::settings::{
@@ -93,7 +95,8 @@ struct HeadProps {
     is_broken: bool,
 }
 
-/// The drawer's title, and the button that undoes every fault.
+/// The drawer's title, the button that undoes every fault, and one that closes the drawer when it's
+/// a sheet on a narrow screen.
 #[component]
 fn DrawerHead(HeadProps { session, is_broken }: &HeadProps) -> Html {
     let problem = use_state(|| None::<String>);
@@ -105,6 +108,10 @@ fn DrawerHead(HeadProps { session, is_broken }: &HeadProps) -> Html {
             problem.set(session.apply(Input::Together(repairs)).err());
         })
     };
+    let on_close = session.sender().reform(|_| {
+        focus::set(".stage");
+        PanelMessage::CloseSheet(Sheet::Controls)
+    });
 
     html! {
         <div class="group">
@@ -119,6 +126,14 @@ fn DrawerHead(HeadProps { session, is_broken }: &HeadProps) -> Html {
                         clocks, and CPUs"
                 >
                     { "Restore all" }
+                </button>
+                <button
+                    type="button"
+                    class="button text compact sheet-close"
+                    aria-label="Hide faults"
+                    onclick={on_close}
+                >
+                    { "Hide" }
                 </button>
             </div>
             { problem_alert(problem.as_deref()) }

@@ -187,6 +187,22 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
 }
 
 #[tokio::test]
+async fn the_faults_sheet_on_a_phone_has_a_button_that_closes_it() -> Outcome {
+    let scenario = async |page: &Page| {
+        resize_and_wait_for_layout(page, (390, 664)).await?;
+        page.click("button", "Menu").await?;
+        page.click("button", "Faults").await?;
+
+        page.click("button", "Hide faults").await?;
+
+        page.wait_until_gone("complementary", "Faults").await?;
+        page.wait_for_focus("main", "Cluster view").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?lesson=one-copy", scenario).await
+}
+
+#[tokio::test]
 async fn the_leaders_menu_is_one_column_that_fits_a_short_window() -> Outcome {
     let scenario = async |page: &Page| {
         resize_and_wait_for_layout(page, (1366, 650)).await?;
