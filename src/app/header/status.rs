@@ -176,7 +176,8 @@ fn quorum_chip(summary: &Summary, quorum: usize, node_count: usize) -> Html {
 
     // If some nodes can't vote, "nodes" wouldn't match the number of cards on screen.
     let has_non_voters = node_count > members;
-    let member_noun = if has_non_voters { "voters" } else { noun(members as u64, "node", "nodes") };
+    let (singular, plural) = if has_non_voters { ("voter", "voters") } else { ("node", "nodes") };
+    let member_noun = noun(members as u64, singular, plural);
     html! {
         <li class="chip chip-count" {title}>
             <b>{ running }</b>

@@ -143,14 +143,17 @@ fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -
 
     html! {
         <li {key}>
-            <div>
-                <b>{ &run.name }</b>
-                <small>{ format!("{}: {}", clock::format_local_time(run.saved), run.about) }</small>
-            </div>
+            <div><b>{ &run.name }</b><small>{ describe(run) }</small></div>
             { row_button("Open", format!("Open {}", run.name), on_open(props, run)) }
             { row_button("Delete", format!("Delete {}", run.name), on_delete) }
         </li>
     }
+}
+
+/// Says when a run was saved, followed by its summary if it has one.
+fn describe(run: &StoredRun) -> String {
+    let saved = clock::format_local_time(run.saved);
+    if run.about.is_empty() { saved } else { format!("{saved}: {}", run.about) }
 }
 
 fn on_open(props: &Props, run: &StoredRun) -> Callback<MouseEvent> {
