@@ -11,6 +11,7 @@ use kvorum_raft::Rule;
 use kvorum_script::{Question, Runner, spin};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::{console_log, wasm_bindgen_test};
+use web_sys::HtmlElement;
 
 use super::mounted::{MountedApp, next_frame, text};
 
@@ -92,7 +93,7 @@ async fn next_practice_problem() {
             app.find("#practice-feedback").await;
 
             // Time the click, unless it leads to the summary instead of another problem.
-            let next = app.find(".practice-actions > button").await;
+            let next = app.wait_for("the button that moves on", || next_button(&app)).await;
             let is_last = text(&next) == "See results";
             let started = now_ms();
             next.click();
@@ -107,6 +108,12 @@ async fn next_practice_problem() {
 
     took_ms.sort_by(f64::total_cmp);
     console_log!(r#"{{"practice_next_ms_p95": {:.1}}}"#, took_ms[took_ms.len() * 95 / 100])
+}
+
+/// The button that leaves a checked problem for the next one or for the summary.
+fn next_button(app: &MountedApp) -> Option<HtmlElement> {
+    let buttons = app.all(".practice-actions > button");
+    buttons.into_iter().find(|button| ["Next problem", "See results"].contains(&&*text(button)))
 }
 
 /// `None` until either a problem or the summary of a set is shown.
