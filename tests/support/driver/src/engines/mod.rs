@@ -177,24 +177,20 @@ fn free_port() -> u16 {
     listener.local_addr().expect("the port's number").port()
 }
 
-/// Clicks `element` once it's in view, at rest, and not covered by anything else.
+/// Clicks `element`, waiting for as long as something else covers it.
 pub(crate) async fn click(page: &Page, element: &WebElement) -> WebDriverResult<()> {
-    page.wait_until(&format!("{element} with nothing over it"), async || {
-        scroll_into_view(page, element).await?;
-        match element.click().await {
-            // The driver doesn't click a covered element, so trying again can't click it twice.
-            Err(error) if matches!(*error, WebDriverErrorInner::ElementClickIntercepted(_)) => {
-                Ok(None)
-            }
-            result => result.map(Some),
-        }
-    })
-    .await
+    let try_click = async || match scroll_and_click(page, element).await {
+        // The driver doesn't click a covered element, so trying again can't click it twice.
+        Err(error) if matches!(*error, WebDriverErrorInner::ElementClickIntercepted(_)) => Ok(None),
+        // Other errors go to the caller, which may need to find the element again.
+        result => Ok(Some(result)),
+    };
+    page.wait_until(&format!("{element} with nothing over it"), try_click).await?
 }
 
-/// Scrolls `element` into view, and waits until it has stopped moving. Without the wait, WebKit's
-/// driver can click a different element, probably because the page is still scrolling.
-async fn scroll_into_view(page: &Page, element: &WebElement) -> WebDriverResult<()> {
+/// Scrolls `element` into view, waits until it has stopped moving, and clicks it. Without the wait,
+/// WebKit's driver can click a different element, probably because the page is still scrolling.
+async fn scroll_and_click(page: &Page, element: &WebElement) -> WebDriverResult<()> {
     let scroll_and_settle = "const [it, done] = arguments;
         const top = () => it.getBoundingClientRect().top;
         const settle = before => {
@@ -205,5 +201,6 @@ async fn scroll_into_view(page: &Page, element: &WebElement) -> WebDriverResult<
         const start = top();
         it.scrollIntoView({ block: 'nearest' });
         settle(start);";
-    page.driver().execute_async(scroll_and_settle, vec![element.to_json()?]).await.map(drop)
+    page.driver().execute_async(scroll_and_settle, vec![element.to_json()?]).await?;
+    element.click().await
 }
