@@ -53,7 +53,7 @@ fn measure(mistake: &Mistake) -> Option<String> {
         timed(|| shrink(&recording, property, Effort::FOR_PROGRAMS, |_| ()));
     let shrunk = shrunk?;
 
-    let blamed_line = if mistake.is_named_by(shrunk.wrong_step.as_ref()) {
+    let blamed_line = if mistake.is_identified_by(shrunk.wrong_step.as_ref()) {
         "right".to_owned()
     } else {
         format!("{:?}", shrunk.wrong_step.map(|step| (step.what, step.lines)))

@@ -2,7 +2,7 @@
 
 use kvorum_course::Exercise;
 
-use crate::mutation::grading::{complaint, grade};
+use crate::mutation::grading::{grade, verdict_error};
 use crate::mutation::mutator::Mutant;
 use crate::mutation::survivors::Survivor;
 
@@ -50,8 +50,8 @@ fn grade_mutants(exercise: &'static Exercise, mutants: &[(String, Mutant)]) -> T
         };
         println!("{name}\n    {verdict}");
 
-        if let Some(complaint) = complaint(name, failure.as_ref()) {
-            println!("    WRONG: {complaint}");
+        if let Some(error) = verdict_error(name, failure.as_ref()) {
+            println!("    WRONG: {error}");
             tally.wrong_verdicts += 1;
         }
 

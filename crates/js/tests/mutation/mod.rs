@@ -1,8 +1,9 @@
-//! Mechanical mutations of programs, for the tests of mutants and for `cargo xtask mutations`.
+//! Support for mutation testing, shared by the tests and `cargo xtask mutations`. A *mutant* is a
+//! correct program with one small change, which Kvorum should detect unless it's harmless.
 //!
-//! `mutator.rs` makes the mutants from the tokens (`tokens.rs`) and statements (`statements.rs`) of
-//! a program. `subjects.rs` has the programs that are mutated, and `survivors.txt` the reason for
-//! each mutant that passes.
+//! Start at `mutator.rs`, which generates the mutants from a program's tokens (`tokens.rs`) and
+//! statements (`statements.rs`). `subjects.rs` lists the programs to mutate, `grading.rs` runs an
+//! exercise's trials on a mutant, and `survivors.txt` explains each mutant that goes undetected.
 
 pub(crate) mod grading;
 pub(crate) mod mutator;

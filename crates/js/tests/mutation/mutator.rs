@@ -1,63 +1,92 @@
-//! Makes the mutants of a program. Each has one small change, and all lines keep their numbers.
+//! Generates the mutants of a JavaScript program. Each mutant makes one of these changes:
+//!
+//! * It deletes a statement.
+//! * It replaces a single token, such as `<` with `<=`.
+//! * It makes a length off by one.
+//! * It replaces a condition, or part of one, with `true` or `false`.
+//!
+//! Every line keeps its number, so a bug report can be compared with the location of the change.
 
 use std::fmt;
 use std::ops::{Range, RangeInclusive};
 
-use super::statements::{chain_start, operands, simple_statements};
+use super::statements::{member_chain_start, operands, simple_statements};
 use super::tokens::Tokens;
 
-/// How many characters of the replaced code a mutant's name quotes.
+/// A mutant's name abbreviates any code that's longer than this.
 const MAX_QUOTED_CHARS: usize = 48;
 
 /// A program with one change.
 #[derive(Clone, Debug)]
 pub(crate) struct Mutant {
     pub(crate) program: String,
-    /// The lines of the replaced code.
+    /// The lines that the original code spans, counting from 1.
     pub(crate) lines: RangeInclusive<u32>,
+    /// The column at which the original code starts, counting from 1.
     column: usize,
-    from: String,
-    to: String,
+    original: String,
+    replacement: String,
 }
 
-/// The replaced tokens and their replacement.
-type Edit = (Range<usize>, String);
+/// A change that replaces a range of tokens with new text.
+#[derive(PartialEq, Eq)]
+struct Edit {
+    range: Range<usize>,
+    replacement: String,
+}
 
-/// All mutants, in the order of the text.
-pub(crate) fn mutants(program: &str) -> Vec<Mutant> {
-    let tokens = Tokens::of(program);
-    let statements = simple_statements(&tokens);
-    let removable = statements.iter().filter(|it| !is_declaration(tokens.text(it.start)));
-    let mut edits: Vec<Edit> = removable.map(|it| left_out(&tokens, it.clone())).collect();
-    for index in 0..tokens.len() {
-        let replaced = replacements(&tokens, index).iter();
-        edits.extend(replaced.map(|text| (index..index + 1, (*text).to_owned())));
-        edits.extend(other_lengths(&tokens, program, index));
-        edits.extend(fixed_conditions(&tokens, &statements, index));
+impl Edit {
+    fn new(range: Range<usize>, replacement: &str) -> Self {
+        Self { range, replacement: replacement.to_owned() }
     }
-    edits.sort_by(|(one, to), (other, other_to)| {
-        (one.start, one.end, to).cmp(&(other.start, other.end, other_to))
-    });
+
+    fn sort_key(&self) -> (usize, usize, &str) {
+        (self.range.start, self.range.end, &self.replacement)
+    }
+}
+
+/// Returns every mutant of `program`, ordered by the position of the change.
+pub(crate) fn mutants(program: &str) -> Vec<Mutant> {
+    let tokens = Tokens::new(program);
+    let statements = simple_statements(&tokens);
+
+    let mut edits = Vec::new();
+    for statement in &statements {
+        // Deleting a declaration would only cause an error at the first use of the variable.
+        let is_declaration = matches!(tokens.text(statement.start), "const" | "let" | "var");
+        if !is_declaration {
+            edits.push(deletion_edit(&tokens, statement.clone()));
+        }
+    }
+    for index in 0..tokens.len() {
+        edits.extend(token_edits(&tokens, index));
+        edits.extend(length_edits(&tokens, program, index));
+        edits.extend(condition_edits(&tokens, &statements, index));
+    }
+
+    // An edit can come up twice. In `a && b && c`, for example, both operators replace `b`.
+    edits.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
     edits.dedup();
-    edits.into_iter().map(|(range, to)| Mutant::new(program, tokens.bytes(range), to)).collect()
+
+    edits
+        .into_iter()
+        .map(|edit| Mutant::new(program, tokens.byte_range(edit.range), edit.replacement))
+        .collect()
 }
 
-/// Without a declaration, a program only fails at the first use of the name.
-fn is_declaration(first: &str) -> bool {
-    matches!(first, "const" | "let" | "var")
+/// Deletes a statement, but leaves a semicolon in its place. Otherwise, an `if` or a loop without
+/// braces would take the next statement as its body.
+fn deletion_edit(tokens: &Tokens, statement: Range<usize>) -> Edit {
+    let has_semicolon = tokens.text(statement.end) == ";";
+    Edit::new(statement, if has_semicolon { "" } else { ";" })
 }
 
-/// An empty statement has to stay, because an `if` or a loop may control it.
-fn left_out(tokens: &Tokens, statement: Range<usize>) -> Edit {
-    let empty = if tokens.text(statement.end) == ";" { "" } else { ";" };
-    (statement, empty.to_owned())
-}
-
-/// Turns a comparison, moves its boundary, or changes a number by one. Numbers above 2 are times
-/// and limits.
-fn replacements(tokens: &Tokens, index: usize) -> &'static [&'static str] {
-    let is_math = tokens.before(index) == "." && tokens.before(index - 1) == "Math";
-    match tokens.text(index) {
+/// Returns the edits that replace only the token at `index`. They reverse a comparison or move its
+/// boundary, swap `Math.min` and `Math.max`, or change a small number by one.
+fn token_edits(tokens: &Tokens, index: usize) -> Vec<Edit> {
+    let is_math_member =
+        tokens.text_before(index) == "." && tokens.text_before(index - 1) == "Math";
+    let replacements: &[&str] = match tokens.text(index) {
         "<" => &["<=", ">"],
         "<=" => &["<", ">="],
         ">" => &[">=", "<"],
@@ -66,99 +95,137 @@ fn replacements(tokens: &Tokens, index: usize) -> &'static [&'static str] {
         "!==" => &["==="],
         "==" => &["!="],
         "!=" => &["=="],
-        "min" if is_math => &["max"],
-        "max" if is_math => &["min"],
+        "min" if is_math_member => &["max"],
+        "max" if is_math_member => &["min"],
+        // Numbers above 2 are left alone because they're durations and limits.
         "0" => &["1", "(-1)"],
         "1" => &["0", "2"],
         "2" => &["1", "3"],
         _ => &[],
-    }
+    };
+    replacements.iter().map(|replacement| Edit::new(index..index + 1, replacement)).collect()
 }
 
-/// Reads a `length` or a `size` as one more and one less, unless a change of the number beside it
-/// does the same.
-fn other_lengths(tokens: &Tokens, program: &str, index: usize) -> Vec<Edit> {
-    let is_length = tokens.before(index) == "." && matches!(tokens.text(index), "length" | "size");
-    let (next, second) = (tokens.text(index + 1), tokens.text(index + 2));
-    let is_read = !matches!(next, "=" | "+=" | "-=" | "++" | "--" | "(");
-    let has_number = matches!(next, "+" | "-" | ">" | "===") && matches!(second, "0" | "1");
-    if !is_length || !is_read || has_number {
+/// If the token at `index` reads a `length` or `size` property, returns the edits that make the
+/// value off by one. For example, `log.length` becomes `(log.length + 1)` and `(log.length - 1)`.
+fn length_edits(tokens: &Tokens, program: &str, index: usize) -> Vec<Edit> {
+    let is_length =
+        tokens.text_before(index) == "." && matches!(tokens.text(index), "length" | "size");
+    let next_token = tokens.text(index + 1);
+    let is_assigned_or_called = matches!(next_token, "=" | "+=" | "-=" | "++" | "--" | "(");
+    if !is_length || is_assigned_or_called {
         return Vec::new();
     }
-    let chain = chain_start(tokens, index)..index + 1;
-    let text = &program[tokens.bytes(chain.clone())];
-    ["+", "-"].map(|sign| (chain.clone(), format!("({text} {sign} 1)"))).into()
+
+    // In code such as `log.length - 1`, `token_edits` gets the same effect by changing the number.
+    if matches!(next_token, "+" | "-" | ">" | "===") && matches!(tokens.text(index + 2), "0" | "1")
+    {
+        return Vec::new();
+    }
+
+    let chain = member_chain_start(tokens, index)..index + 1;
+    let length = &program[tokens.byte_range(chain.clone())];
+    vec![
+        Edit::new(chain.clone(), &format!("({length} + 1)")),
+        Edit::new(chain, &format!("({length} - 1)")),
+    ]
 }
 
-/// Leaves out the condition of an `if`, the whole `if`, or an operand of `&&` or `||`.
-fn fixed_conditions(tokens: &Tokens, statements: &[Range<usize>], index: usize) -> Vec<Edit> {
-    let both = |neutral: &str| operands(tokens, statements, index).map(|it| (it, neutral.into()));
+/// If the token at `index` is `&&`, `||`, or `if`, returns the edits that replace one of its
+/// conditions with a constant. For an operator, the constant lets the other operand decide alone.
+fn condition_edits(tokens: &Tokens, statements: &[Range<usize>], index: usize) -> Vec<Edit> {
+    let replace_each_operand = |constant| {
+        operands(tokens, statements, index).map(|operand| Edit::new(operand, constant)).into()
+    };
+
     match tokens.text(index) {
-        "&&" => both("true").into(),
-        "||" => both("false").into(),
+        "&&" => replace_each_operand("true"),
+        "||" => replace_each_operand("false"),
         "if" => {
-            let end = tokens.partner(index + 1);
-            // An `if` without a block is already left out with its only statement.
-            let values =
-                if tokens.text(end + 1) == "{" { &["true", "false"][..] } else { &["true"] };
-            values.iter().map(|value| (index + 2..end, (*value).to_owned())).collect()
+            let open_paren = index + 1;
+            let close_paren = tokens.matching_bracket(open_paren);
+            let condition = open_paren + 1..close_paren;
+
+            // Without a block, `false` would only repeat the mutant that deletes the statement.
+            let has_block = tokens.text(close_paren + 1) == "{";
+            let constants: &[&str] = if has_block { &["true", "false"] } else { &["true"] };
+            constants.iter().map(|constant| Edit::new(condition.clone(), constant)).collect()
         }
         _ => Vec::new(),
     }
 }
 
 impl Mutant {
-    fn new(program: &str, bytes: Range<usize>, to: String) -> Self {
-        let (before, from) = (&program[..bytes.start], &program[bytes.clone()]);
-        let breaks = |text: &str| text.matches('\n').count();
-        let line = |text: &str| u32::try_from(breaks(text) + 1).unwrap_or(u32::MAX);
-        let padding = "\n".repeat(breaks(from) - breaks(&to));
+    /// Creates the mutant in which `replacement` takes the place of the given bytes of `program`.
+    fn new(program: &str, bytes: Range<usize>, replacement: String) -> Self {
+        let prefix = &program[..bytes.start];
+        let original = &program[bytes.clone()];
+        let suffix = &program[bytes.end..];
+
+        // Make up for any lost line breaks, so that the following lines keep their numbers.
+        let padding = "\n".repeat(count_line_breaks(original) - count_line_breaks(&replacement));
+
         Self {
-            program: format!("{before}{to}{padding}{}", &program[bytes.end..]),
-            lines: line(before)..=line(&program[..bytes.end]),
-            column: before.chars().rev().take_while(|letter| *letter != '\n').count() + 1,
-            from: from.to_owned(),
-            to,
+            program: format!("{prefix}{replacement}{padding}{suffix}"),
+            lines: line_number(program, bytes.start)..=line_number(program, bytes.end),
+            column: prefix.chars().rev().take_while(|character| *character != '\n').count() + 1,
+            original: original.to_owned(),
+            replacement,
         }
     }
 
-    /// If the mutation has left no code in its lines: the lines of code directly before and after
-    /// them in the same block. The line that opens the block counts, and the one that closes it
-    /// does not.
+    /// Returns the nearest lines of code before and after the change, but only if it left no code
+    /// on its own lines. A bug report can't point to an empty line, so these count in its place.
     pub(crate) fn neighbors(&self) -> Vec<u32> {
-        let has_code = |(_, text): &(u32, &str)| {
-            let text = text.trim().trim_start_matches(';').trim_start();
-            !text.is_empty() && !text.starts_with("//") && !text.starts_with("/*")
-        };
-        let code: Vec<(u32, &str)> = (1..).zip(self.program.lines()).filter(has_code).collect();
-        if code.iter().any(|(line, _)| self.lines.contains(line)) {
+        let code_lines: Vec<(u32, &str)> =
+            (1..).zip(self.program.lines()).filter(|(_, text)| has_code(text)).collect();
+        if code_lines.iter().any(|(line, _)| self.lines.contains(line)) {
             return Vec::new();
         }
-        let before = code.iter().rfind(|(line, _)| line < self.lines.start());
-        let after = code.iter().find(|(line, _)| line > self.lines.end());
-        let both = before.into_iter().chain(after.filter(|(_, it)| !it.trim().starts_with('}')));
-        both.map(|(line, _)| *line).collect()
+
+        // Stay within the block. Its opening line counts, but the one that closes it doesn't.
+        let previous = code_lines.iter().rfind(|(line, _)| line < self.lines.start());
+        let next = code_lines.iter().find(|(line, _)| line > self.lines.end());
+        let next_in_block = next.filter(|(_, text)| !text.trim().starts_with('}'));
+        previous.into_iter().chain(next_in_block).map(|(line, _)| *line).collect()
     }
 }
 
-/// ``12:9 `>` becomes `>=` `` or ``14:5 `this.save(node)` is left out``.
+fn count_line_breaks(text: &str) -> usize {
+    text.matches('\n').count()
+}
+
+fn line_number(program: &str, byte_offset: usize) -> u32 {
+    u32::try_from(count_line_breaks(&program[..byte_offset]) + 1).unwrap_or(u32::MAX)
+}
+
+/// Whether a line contains more than a comment or the semicolon that a deletion leaves behind.
+fn has_code(line: &str) -> bool {
+    let text = line.trim().trim_start_matches(';').trim_start();
+    !text.is_empty() && !text.starts_with("//") && !text.starts_with("/*")
+}
+
+/// Formats the mutant's name, such as ``12:9 `>` becomes `>=` `` or
+/// ``14:5 `this.save(node)` is left out``. `survivors.txt` identifies mutants by these names.
 impl fmt::Display for Mutant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{} `{}` ", self.lines.start(), self.column, quoted(&self.from))?;
-        match &*self.to {
+        write!(f, "{}:{} `{}` ", self.lines.start(), self.column, abbreviate(&self.original))?;
+        match self.replacement.as_str() {
             "" | ";" => write!(f, "is left out"),
-            to => write!(f, "becomes `{}`", quoted(to)),
+            replacement => write!(f, "becomes `{}`", abbreviate(replacement)),
         }
     }
 }
 
-/// Code on one line, without its middle if it is long.
-fn quoted(code: &str) -> String {
-    let letters: Vec<char> =
-        code.split_whitespace().collect::<Vec<_>>().join(" ").chars().collect();
-    if letters.len() <= MAX_QUOTED_CHARS {
-        return letters.into_iter().collect();
+/// Puts `code` on one line, and replaces its middle with an ellipsis if it's too long.
+fn abbreviate(code: &str) -> String {
+    let one_line = code.split_whitespace().collect::<Vec<_>>().join(" ");
+    let characters: Vec<char> = one_line.chars().collect();
+    if characters.len() <= MAX_QUOTED_CHARS {
+        return one_line;
     }
-    let (head, tail) = (MAX_QUOTED_CHARS * 3 / 4, letters.len() - MAX_QUOTED_CHARS / 4);
-    letters[..head].iter().chain(&['…']).chain(&letters[tail..]).collect()
+
+    let head = String::from_iter(&characters[..MAX_QUOTED_CHARS * 3 / 4]);
+    let tail = String::from_iter(&characters[characters.len() - MAX_QUOTED_CHARS / 4..]);
+    format!("{head}…{tail}")
 }

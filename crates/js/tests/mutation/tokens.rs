@@ -1,114 +1,152 @@
-//! Splits a program into tokens, and pairs its brackets. The engine's syntax tree has no positions
-//! for statements and operators.
+//! Splits a JavaScript program into tokens, and matches up its brackets. The mutator works on
+//! tokens because the engine's syntax tree doesn't record where statements and operators are.
 
 use std::ops::Range;
 
-/// The symbols of several characters, the longest first.
-const SYMBOLS: [&str; 27] = [
+/// The symbols that have more than one character. The longest come first, so that `===` isn't read
+/// as `==` followed by `=`.
+const LONG_SYMBOLS: [&str; 27] = [
     "===", "!==", ">>>", "...", "&&=", "||=", "??=", "==", "!=", "<=", ">=", "=>", "&&", "||",
     "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "|=", "<<", ">>", "**",
 ];
 
-/// The tokens of a program without regular expressions. A string or a template is one token.
+/// A program's tokens, without its comments and whitespace. A string or template literal is a
+/// single token. Regular expression literals aren't supported.
 pub(super) struct Tokens<'p> {
     program: &'p str,
+    /// Each token's byte range in `program`.
     spans: Vec<Range<usize>>,
-    /// For a bracket, the index of its partner; for any other token, its own index.
-    partners: Vec<usize>,
+    /// The result of `matching_bracket` for each token.
+    matching_brackets: Vec<usize>,
 }
 
 impl<'p> Tokens<'p> {
-    pub(super) fn of(program: &'p str) -> Self {
-        let (mut spans, mut start) = (Vec::new(), 0);
-        while let Some(first) = program[start..].chars().next() {
-            let rest = &program[start..];
-            let comment = comment_length(rest);
-            let end = start + comment.unwrap_or_else(|| token_length(first, rest));
-            if comment.is_none() && !first.is_whitespace() {
-                spans.push(start..end);
-            }
-            start = end;
-        }
-        let (mut partners, mut open) = (Vec::from_iter(0..spans.len()), Vec::new());
-        for (index, span) in spans.iter().enumerate() {
-            match &program[span.clone()] {
-                "(" | "[" | "{" => open.push(index),
-                ")" | "]" | "}" => partners.swap(index, open.pop().unwrap_or(index)),
-                _ => {}
-            }
-        }
-        Self { program, spans, partners }
+    pub(super) fn new(program: &'p str) -> Self {
+        let spans = token_spans(program);
+        let matching_brackets = match_brackets(program, &spans);
+        Self { program, spans, matching_brackets }
     }
 
     pub(super) fn len(&self) -> usize {
         self.spans.len()
     }
 
-    /// The text of a token; empty beyond the end.
+    /// Returns the text of the token at `index`, or an empty string past the end of the program.
     pub(super) fn text(&self, index: usize) -> &'p str {
         self.spans.get(index).map_or("", |span| &self.program[span.clone()])
     }
 
-    /// The text of the token before this one; empty at the beginning.
-    pub(super) fn before(&self, index: usize) -> &'p str {
+    /// Returns the text of the token before `index`, or an empty string if there isn't one.
+    pub(super) fn text_before(&self, index: usize) -> &'p str {
         self.text(index.wrapping_sub(1))
     }
 
-    pub(super) fn partner(&self, index: usize) -> usize {
-        self.partners.get(index).copied().unwrap_or(index)
+    /// Returns the index of the bracket that matches the one at `index`. Any other token matches
+    /// itself, so callers can step over a token and a pair of brackets in the same way.
+    pub(super) fn matching_bracket(&self, index: usize) -> usize {
+        self.matching_brackets.get(index).copied().unwrap_or(index)
     }
 
-    /// The index after a token, or after the whole bracket that it opens.
-    pub(super) fn skip(&self, index: usize) -> usize {
-        self.partner(index).max(index) + 1
+    /// Returns the index after the token at `index`. If that token is an opening bracket, this
+    /// skips everything up to and including the closing one.
+    pub(super) fn skip_group(&self, index: usize) -> usize {
+        self.matching_bracket(index).max(index) + 1
     }
 
-    /// The bytes from the first of these tokens to the last.
-    pub(super) fn bytes(&self, tokens: Range<usize>) -> Range<usize> {
+    /// Converts a nonempty range of token indexes to a range of bytes in the program.
+    pub(super) fn byte_range(&self, tokens: Range<usize>) -> Range<usize> {
         self.spans[tokens.start].start..self.spans[tokens.end - 1].end
     }
 
-    /// Whether a line ends between this token and the one before it.
+    /// Whether there's a line break between the token at `index` and the one before it.
     pub(super) fn begins_line(&self, index: usize) -> bool {
         self.program[self.spans[index - 1].end..self.spans[index].start].contains('\n')
     }
 }
 
-/// Whether a token is a name, a keyword or a number.
+/// Returns the byte range of each token in `program`.
+fn token_spans(program: &str) -> Vec<Range<usize>> {
+    let mut spans = Vec::new();
+    let mut offset = 0;
+    while let Some(first) = program[offset..].chars().next() {
+        let rest = &program[offset..];
+        if first.is_whitespace() {
+            offset += first.len_utf8();
+        } else if let Some(length) = comment_length(rest) {
+            offset += length;
+        } else {
+            let end = offset + token_length(first, rest);
+            spans.push(offset..end);
+            offset = end;
+        }
+    }
+    spans
+}
+
+/// Maps each bracket to the index of its match, and every other token to its own index.
+fn match_brackets(program: &str, spans: &[Range<usize>]) -> Vec<usize> {
+    let mut matching_brackets: Vec<usize> = (0..spans.len()).collect();
+    let mut open_brackets = Vec::new();
+    for (index, span) in spans.iter().enumerate() {
+        match &program[span.clone()] {
+            "(" | "[" | "{" => open_brackets.push(index),
+            ")" | "]" | "}" => {
+                if let Some(open_bracket) = open_brackets.pop() {
+                    matching_brackets[open_bracket] = index;
+                    matching_brackets[index] = open_bracket;
+                }
+            }
+            _ => {}
+        }
+    }
+    matching_brackets
+}
+
+/// Whether a token is an identifier, a keyword, or a number.
 pub(super) fn is_word(token: &str) -> bool {
-    token.starts_with(is_in_word)
+    token.starts_with(is_word_character)
 }
 
-fn is_in_word(letter: char) -> bool {
-    letter.is_alphanumeric() || matches!(letter, '_' | '$' | '#')
+fn is_word_character(character: char) -> bool {
+    character.is_alphanumeric() || matches!(character, '_' | '$' | '#')
 }
 
+/// Returns the length in bytes of the comment that `rest` starts with, if it starts with one.
 fn comment_length(rest: &str) -> Option<usize> {
-    let end = match rest.get(..2)? {
+    let length = match rest.get(..2)? {
         "//" => rest.find('\n'),
-        "/*" => rest[2..].find("*/").map(|end| end + 4),
+        "/*" => rest[2..].find("*/").map(|text_length| text_length + "/**/".len()),
         _ => return None,
     };
-    Some(end.unwrap_or(rest.len()))
+    Some(length.unwrap_or(rest.len()))
 }
 
+/// Returns the length in bytes of the token that `rest` starts with, given its `first` character.
 fn token_length(first: char, rest: &str) -> usize {
-    let end = match first {
-        '"' | '\'' | '`' => {
-            let mut is_escaped = false;
-            let closes = |letter| {
-                let was_escaped = is_escaped;
-                is_escaped = letter == '\\' && !was_escaped;
-                letter == first && !was_escaped
-            };
-            rest[1..].find(closes).map(|end| end + 2)
-        }
-        '0'..='9' => rest.find(|letter| !is_in_word(letter) && letter != '.'),
-        _ if is_in_word(first) => rest.find(|letter| !is_in_word(letter)),
+    let length = match first {
+        '"' | '\'' | '`' => string_length(first, rest),
+        '0'..='9' => rest.find(|character| !is_word_character(character) && character != '.'),
+        _ if is_word_character(first) => rest.find(|character| !is_word_character(character)),
         _ => {
-            let symbol = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol));
+            let symbol = LONG_SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol));
             Some(symbol.map_or(first.len_utf8(), |symbol| symbol.len()))
         }
     };
-    end.unwrap_or(rest.len())
+    length.unwrap_or(rest.len())
+}
+
+/// Returns the length in bytes of the string literal that `rest` starts with, including both
+/// quotes, or `None` if it's never closed.
+fn string_length(quote: char, rest: &str) -> Option<usize> {
+    let mut characters = rest.char_indices().skip(1);
+    while let Some((offset, character)) = characters.next() {
+        if character == quote {
+            return Some(offset + 1);
+        }
+        if character == '\\' {
+            // An escaped character can't close the string.
+            characters.next();
+        }
+    }
+    None
 }

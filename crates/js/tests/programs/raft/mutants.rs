@@ -11,7 +11,7 @@ use kvorum_sim::check::Judgment;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Engine, Source, install};
 
-use crate::mutation::grading::{complaint, grade};
+use crate::mutation::grading::{grade, verdict_error};
 use crate::mutation::subjects::{KEPT_RAFTS, RAFTS, gap_mutants, named_mutants, sample};
 use crate::mutation::survivors::Survivor;
 
@@ -21,7 +21,7 @@ fn sampled_mutants_of_each_exercise_get_the_expected_verdicts() {
     for stage in &EXERCISES {
         for (name, mutant) in sample(gap_mutants(stage), 2, 0) {
             let failure = grade(stage, &mutant);
-            assert_eq!(complaint(&name, failure.as_ref()), None, "{name}: {failure:?}");
+            assert_eq!(verdict_error(&name, failure.as_ref()), None, "{name}: {failure:?}");
         }
     }
 }

@@ -130,7 +130,7 @@ fn a_mistake_is_blamed_on_the_same_line_after_renaming_fields() {
             }
             step
         });
-        if report.finding.is_none() || !mistake.is_named_by(step.as_ref()) {
+        if report.finding.is_none() || !mistake.is_identified_by(step.as_ref()) {
             wrong.push(format!("{}: {:?}", mistake.name, (report.finding, step)));
         }
     }

@@ -28,7 +28,7 @@ fn each_planted_mistake_is_found_and_its_line_is_blamed() {
 
     for mistake in Mistake::all() {
         let report = run_seed(&mistake.program, mistake.seed);
-        if report.finding.is_none() || !mistake.is_named_by(report.wrong_step.as_ref()) {
+        if report.finding.is_none() || !mistake.is_identified_by(report.wrong_step.as_ref()) {
             wrong.push(format!("{}: {:?}", mistake.name, (report.finding, report.wrong_step)));
         }
     }
@@ -65,7 +65,7 @@ fn the_counterexample_for_an_unsaved_vote_shrinks_to_a_short_script() {
     let small = shrink(&recording, Property::OneVote, Effort::FOR_PROGRAMS, |_| ()).unwrap();
 
     assert!(small.after.actions <= 12, "{:?}", small.after);
-    assert!(mistake.is_named_by(small.wrong_step.as_ref()));
+    assert!(mistake.is_identified_by(small.wrong_step.as_ref()));
 
     // The shrunk script reproduces the violation.
     let failure = run_script(&small.script()).unwrap_err();
