@@ -5,6 +5,7 @@
 //! share one binary to avoid linking all of Kvorum separately for each of them.
 
 mod catch_up;
+mod common;
 mod film;
 mod first_screen;
 mod frames;

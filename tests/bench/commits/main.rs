@@ -23,7 +23,7 @@
 //! The benchmark leaves out disks, threads, and serialization because they would add the same cost
 //! to both implementations.
 
-#![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
+#![expect(clippy::disallowed_methods, reason = "the benchmarks measure real time")]
 
 mod ours;
 mod raft_crate;
@@ -33,179 +33,217 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
-/// Proposals in flight.
-const IN_FLIGHT: u64 = 64;
+/// How many proposals may be waiting for the leader to apply them.
+const MAX_IN_FLIGHT: u64 = 64;
 
-/// Proposals that a cluster commits before it is replaced by a new one: a log that only grows would
-/// measure memory allocation.
-const PROPOSALS: u32 = 5_000;
+/// A cluster is replaced after this many proposals. If its log kept growing, we'd mostly be
+/// measuring memory allocation.
+const PROPOSALS_PER_CLUSTER: u32 = 5_000;
+const CLUSTERS_PER_MEASUREMENT: u32 = 40;
 
-/// Clusters per measurement.
-const CLUSTERS: u32 = 40;
-
-/// Measurements of each implementation, alternating, so that other load on the machine affects
-/// both.
+/// How many times each implementation is measured. The median is reported.
 const ROUNDS: usize = 7;
 
-/// The number of different keys: few, so that the state machines cost little.
+/// The commands use only a few distinct keys, so that applying them costs little.
 const KEYS: u64 = 64;
 
-/// A key and a value.
+/// The index of the server that's elected, and that remains the leader.
+const LEADER: usize = 0;
+
+/// A 16-byte key followed by a 16-byte value.
 type Command = [u8; 32];
 
-/// Messages to send, with their receivers.
+/// The messages to send, each with its recipient's ID.
 type Outbox<M> = Vec<(u64, M)>;
 
-/// A server of either implementation, with its storage and its state machine. Ids start at 1.
+/// A server of either implementation, with its storage and its state machine. IDs start at 1.
 trait Server {
     type Message;
 
-    /// Server `id` of a cluster of `size`, with empty storage.
-    fn start(id: u64, size: u64) -> Self;
+    /// Starts a server with empty storage.
+    fn start(id: u64, cluster_size: u64) -> Self;
 
     /// Starts an election.
     fn campaign(&mut self, outbox: &mut Outbox<Self::Message>);
 
-    /// Takes proposals, as the leader.
+    /// Proposes a batch of commands. This server must be the leader.
     fn propose(&mut self, commands: &[Command], outbox: &mut Outbox<Self::Message>);
 
-    /// Handles a message.
     fn receive(&mut self, message: Self::Message, outbox: &mut Outbox<Self::Message>);
 
-    /// Ends a turn: stores what has to be stored, and applies what is committed.
+    /// Stores the new entries, and applies the committed ones.
     fn finish_turn(&mut self, outbox: &mut Outbox<Self::Message>);
 
-    /// Whether it is leader and has committed the first entry of its term.
-    fn is_ready(&self) -> bool;
+    /// Whether this server is the leader and has committed an entry from its own term.
+    fn is_established_leader(&self) -> bool;
 
-    fn machine(&self) -> &Machine;
+    fn state_machine(&self) -> &StateMachine;
 }
 
-/// The state machine.
 #[derive(Default, PartialEq, Eq)]
-struct Machine {
+struct StateMachine {
     values: BTreeMap<[u8; 16], [u8; 16]>,
-    applied: u64,
+    applied_count: u64,
 }
 
-impl Machine {
-    /// Applies the bytes of an entry.
+impl StateMachine {
     fn apply(&mut self, command: &[u8]) {
         let (key, value) = command.split_at(16);
-        let (key, value) = (key.try_into(), value.try_into());
-        self.values.insert(key.expect("16 bytes of key"), value.expect("16 bytes of value"));
-        self.applied += 1;
+        let key = key.try_into().expect("a key has 16 bytes");
+        let value = value.try_into().expect("a value has 16 bytes");
+
+        self.values.insert(key, value);
+        self.applied_count += 1;
     }
 }
 
-/// The command with this number.
-fn command(number: u64) -> Command {
+/// Returns a command that writes `number` to one of the keys.
+fn numbered_command(number: u64) -> Command {
     let mut command = [0; 32];
     command[..8].copy_from_slice(&(number % KEYS).to_be_bytes());
     command[16..24].copy_from_slice(&number.to_be_bytes());
     command
 }
 
-/// A cluster and the network between its servers. The first server is the leader.
+/// A cluster's servers and the network between them.
 struct Cluster<S: Server> {
     servers: Vec<S>,
     inboxes: Vec<Vec<S::Message>>,
     outbox: Outbox<S::Message>,
-    proposed: u64,
+    proposed_count: u64,
+    /// The commands of the current turn. The buffer is reused to avoid allocating.
     commands: Vec<Command>,
     /// The maximum number of commands handed to the leader at once.
-    batch: usize,
+    max_batch_size: usize,
 }
 
 impl<S: Server> Cluster<S> {
-    /// A cluster of `size` whose leader is ready.
-    fn new(size: u64, batch: usize) -> Self {
+    /// Starts a cluster and elects its leader.
+    fn new(size: u64, max_batch_size: usize) -> Self {
         let mut cluster = Self {
             servers: (1..=size).map(|id| S::start(id, size)).collect(),
             inboxes: (1..=size).map(|_| Vec::new()).collect(),
             outbox: Vec::new(),
-            proposed: 0,
+            proposed_count: 0,
             commands: Vec::new(),
-            batch,
+            max_batch_size,
         };
-        cluster.servers[0].campaign(&mut cluster.outbox);
+
+        cluster.servers[LEADER].campaign(&mut cluster.outbox);
         for _ in 0..10 {
-            cluster.round_of_turns();
+            cluster.run_each_server();
         }
-        assert!(cluster.servers[0].is_ready(), "the first server leads");
+        assert!(cluster.servers[LEADER].is_established_leader(), "the first server should win");
         cluster
     }
 
-    /// Runs until the leader has committed and applied this many proposals.
-    fn commit(&mut self, proposals: u64) {
-        while self.servers[0].machine().applied < proposals {
-            self.propose(proposals);
-            self.round_of_turns();
+    /// Runs until the leader has committed and applied `total` proposals.
+    fn run_until_applied(&mut self, total: u64) {
+        while self.applied_by_leader() < total {
+            self.propose_up_to(total);
+            self.run_each_server();
         }
     }
 
-    /// Proposes as many commands as may be in flight, up to number `last`.
-    fn propose(&mut self, last: u64) {
-        let end = last.min(self.servers[0].machine().applied + IN_FLIGHT);
+    fn applied_by_leader(&self) -> u64 {
+        self.servers[LEADER].state_machine().applied_count
+    }
+
+    /// Proposes as many commands as may be in flight, without exceeding `total` proposals overall.
+    fn propose_up_to(&mut self, total: u64) {
+        let new_count = total.min(self.applied_by_leader() + MAX_IN_FLIGHT);
         self.commands.clear();
-        self.commands.extend((self.proposed..end).map(command));
-        self.proposed = end;
-        for batch in self.commands.chunks(self.batch) {
-            self.servers[0].propose(batch, &mut self.outbox);
+        self.commands.extend((self.proposed_count..new_count).map(numbered_command));
+        self.proposed_count = new_count;
+
+        for batch in self.commands.chunks(self.max_batch_size) {
+            self.servers[LEADER].propose(batch, &mut self.outbox);
         }
-        self.servers[0].finish_turn(&mut self.outbox);
-        self.deliver();
+        self.servers[LEADER].finish_turn(&mut self.outbox);
+        self.deliver_messages();
     }
 
-    /// Every server takes a turn, the leader last.
-    fn round_of_turns(&mut self) {
-        self.deliver();
-        for at in (0..self.servers.len()).rev() {
-            let server = &mut self.servers[at];
-            let mut inbox = std::mem::take(&mut self.inboxes[at]);
+    /// Gives each server a turn. The leader goes last, so that it sees the followers' responses.
+    fn run_each_server(&mut self) {
+        self.deliver_messages();
+
+        for index in (0..self.servers.len()).rev() {
+            let server = &mut self.servers[index];
+            let mut inbox = std::mem::take(&mut self.inboxes[index]);
             for message in inbox.drain(..) {
                 server.receive(message, &mut self.outbox);
             }
             server.finish_turn(&mut self.outbox);
-            self.inboxes[at] = inbox;
-            self.deliver();
+
+            // Put the empty inbox back to reuse its allocation.
+            self.inboxes[index] = inbox;
+            self.deliver_messages();
         }
     }
 
-    fn deliver(&mut self) {
-        for (to, message) in self.outbox.drain(..) {
-            let at = usize::try_from(to - 1).expect("few servers");
-            self.inboxes[at].push(message);
+    fn deliver_messages(&mut self) {
+        for (recipient, message) in self.outbox.drain(..) {
+            let index = usize::try_from(recipient - 1).expect("server IDs are small");
+            self.inboxes[index].push(message);
         }
     }
 
-    /// Checks that the work was done: every server has applied everything, with the same result.
-    fn check(&mut self, proposals: u64) {
-        // Followers learn the last commit with the next entry.
-        self.commit(proposals + 1);
+    /// Checks that the work was really done, in that every server applies `total` proposals and
+    /// ends up with the same number of keys.
+    fn assert_applied_everywhere(&mut self, total: u64) {
+        // The followers don't learn about the last commit until they receive another entry.
+        self.run_until_applied(total + 1);
         for _ in 0..2 {
-            self.round_of_turns();
+            self.run_each_server();
         }
-        let machine = self.servers[0].machine();
-        assert_eq!(machine.applied, proposals + 1);
-        for server in &self.servers[1..] {
-            assert!(server.machine().applied >= proposals, "everything is applied everywhere");
-            assert_eq!(server.machine().values.len(), machine.values.len());
+
+        let leader = self.servers[LEADER].state_machine();
+        assert_eq!(leader.applied_count, total + 1);
+        for follower in self.servers[LEADER + 1..].iter().map(S::state_machine) {
+            assert!(follower.applied_count >= total, "everything is applied everywhere");
+            assert_eq!(follower.values.len(), leader.values.len());
         }
     }
 }
 
-/// One measurement of one implementation, in proposals committed per second.
-fn measure<S: Server>(size: u64, batch: usize) -> f64 {
-    let mut busy = Duration::ZERO;
-    for _ in 0..CLUSTERS {
-        let mut cluster = Cluster::<S>::new(size, batch);
-        let started = Instant::now();
-        cluster.commit(PROPOSALS.into());
-        busy += started.elapsed();
-        cluster.check(PROPOSALS.into());
+/// Measures one implementation once. The elections and the checks aren't timed.
+fn commits_per_second<S: Server>(cluster_size: u64, max_batch_size: usize) -> f64 {
+    let mut elapsed = Duration::ZERO;
+    for _ in 0..CLUSTERS_PER_MEASUREMENT {
+        let mut cluster = Cluster::<S>::new(cluster_size, max_batch_size);
+
+        let started_at = Instant::now();
+        cluster.run_until_applied(PROPOSALS_PER_CLUSTER.into());
+        elapsed += started_at.elapsed();
+
+        cluster.assert_applied_everywhere(PROPOSALS_PER_CLUSTER.into());
     }
-    f64::from(PROPOSALS * CLUSTERS) / busy.as_secs_f64()
+    f64::from(PROPOSALS_PER_CLUSTER * CLUSTERS_PER_MEASUREMENT) / elapsed.as_secs_f64()
+}
+
+/// The median commits per second of each implementation.
+struct Comparison {
+    ours: f64,
+    raft_crate: f64,
+}
+
+fn compare(cluster_size: u64, max_batch_size: usize) -> Comparison {
+    let measure_ours = || commits_per_second::<ours::Server>(cluster_size, max_batch_size);
+    let measure_theirs = || commits_per_second::<raft_crate::Server>(cluster_size, max_batch_size);
+
+    // The implementations alternate, so that other load on the machine affects both.
+    let mut our_rates = Vec::new();
+    let mut their_rates = Vec::new();
+    for round in 0..ROUNDS {
+        if round % 2 == 0 {
+            our_rates.push(measure_ours());
+            their_rates.push(measure_theirs());
+        } else {
+            their_rates.push(measure_theirs());
+            our_rates.push(measure_ours());
+        }
+    }
+    Comparison { ours: median(our_rates), raft_crate: median(their_rates) }
 }
 
 fn median(mut numbers: Vec<f64>) -> f64 {
@@ -214,27 +252,18 @@ fn median(mut numbers: Vec<f64>) -> f64 {
 }
 
 fn main() {
-    let batch = std::env::args().find_map(|number| number.parse().ok());
-    let batch = batch.unwrap_or(usize::MAX).max(1);
+    // Cargo passes arguments of its own, so look for the first one that's a number.
+    let batch_argument = std::env::args().find_map(|argument| argument.parse().ok());
+    let max_batch_size = batch_argument.unwrap_or(usize::MAX).max(1);
+
     let mut report = Map::new();
     for size in [3, 5] {
-        let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-        for round in 0..ROUNDS {
-            if round % 2 == 0 {
-                ours.push(measure::<ours::Server>(size, batch));
-                theirs.push(measure::<raft_crate::Server>(size, batch));
-            } else {
-                theirs.push(measure::<raft_crate::Server>(size, batch));
-                ours.push(measure::<ours::Server>(size, batch));
-            }
-        }
-        let (ours, theirs) = (median(ours), median(theirs));
-        let mut record = |name: &str, number: f64| {
-            report.insert(format!("{name}_{size}"), Value::from(number));
-        };
-        record("commits_ratio_raft_crate", (ours / theirs * 1_000.0).round() / 1_000.0);
-        record("commits_per_second", ours.round());
-        record("commits_per_second_raft_crate", theirs.round());
+        let Comparison { ours, raft_crate } = compare(size, max_batch_size);
+        let ratio = (ours / raft_crate * 1_000.0).round() / 1_000.0;
+
+        report.insert(format!("commits_ratio_raft_crate_{size}"), ratio.into());
+        report.insert(format!("commits_per_second_{size}"), ours.round().into());
+        report.insert(format!("commits_per_second_raft_crate_{size}"), raft_crate.round().into());
     }
     println!("{}", Value::Object(report));
 }

@@ -1,26 +1,27 @@
-//! The other implementation: hosts one `raft::RawNode` with its `MemStorage`, as the crate's
-//! documentation demands: one `Ready` for all messages of a turn, a leader's messages before the
-//! entries are stored and a follower's after that, then `advance`. All proposals of a turn go in
-//! one `MsgPropose`, which is faster by more than a third than `RawNode::propose` for each of them.
+//! Hosts one `RawNode` from the `raft` crate, with its `MemStorage`.
+//!
+//! This follows the crate's documentation, and handles one `Ready` for all the messages in a turn.
+//! All the proposals in a batch go into one `MsgPropose`, which is more than a third faster than
+//! calling `RawNode::propose` for each of them.
 
 use raft::prelude::{Config, Entry, Message, MessageType};
 use raft::storage::MemStorage;
 use raft::{RawNode, StateRole};
 use slog::{Discard, Logger, o};
 
-use super::{Command, Machine, Outbox};
+use super::{Command, Outbox, StateMachine};
 
 pub(super) struct Server {
     node: RawNode<MemStorage>,
-    machine: Machine,
+    state_machine: StateMachine,
 }
 
 impl Server {
     fn apply(&mut self, entries: Vec<Entry>) {
         for entry in entries {
-            // An empty entry begins a leader's term.
+            // An empty entry is a new leader's no-op.
             if !entry.data.is_empty() {
-                self.machine.apply(&entry.data);
+                self.state_machine.apply(&entry.data);
             }
         }
     }
@@ -33,26 +34,27 @@ fn send(messages: Vec<Message>, outbox: &mut Outbox<Message>) {
 impl super::Server for Server {
     type Message = Message;
 
-    fn start(id: u64, size: u64) -> Self {
+    fn start(id: u64, cluster_size: u64) -> Self {
         let config = Config {
             id,
-            // Everything that a leader has at the end of its turn goes in one message of any size.
+            // Send all of a turn's entries in one message, however large it is.
             batch_append: true,
             max_size_per_msg: u64::MAX,
             max_inflight_msgs: 256,
-            // A commit is sent with the next entries instead of in an empty message, like ours.
+            // Like Kvorum, announce a commit with the next entries instead of in its own message.
             skip_bcast_commit: true,
             ..Config::default()
         };
-        let members: Vec<u64> = (1..=size).collect();
+
+        let members: Vec<u64> = (1..=cluster_size).collect();
         let storage = MemStorage::new_with_conf_state((members, Vec::new()));
         let node = RawNode::new(&config, storage, &Logger::root(Discard, o!()))
-            .expect("a valid configuration");
-        Self { node, machine: Machine::default() }
+            .expect("the configuration is valid");
+        Self { node, state_machine: StateMachine::default() }
     }
 
     fn campaign(&mut self, outbox: &mut Outbox<Message>) {
-        self.node.campaign().expect("a member may stand for election");
+        self.node.campaign().expect("a voter can start an election");
         self.finish_turn(outbox);
     }
 
@@ -61,44 +63,52 @@ impl super::Server for Server {
             .iter()
             .map(|command| Entry { data: command.to_vec().into(), ..Entry::default() })
             .collect();
+
         let mut message = Message { from: self.node.raft.id, ..Message::default() };
         message.set_msg_type(MessageType::MsgPropose);
         message.set_entries(entries.into());
-        self.node.step(message).expect("a leader takes proposals");
+        self.node.step(message).expect("a leader accepts proposals");
     }
 
     fn receive(&mut self, message: Message, _: &mut Outbox<Message>) {
-        self.node.step(message).expect("a message of the cluster");
+        self.node.step(message).expect("the message is from a member");
     }
 
     fn finish_turn(&mut self, outbox: &mut Outbox<Message>) {
         if !self.node.has_ready() {
             return;
         }
+
+        // A leader may send its messages before it has stored the entries.
         let mut ready = self.node.ready();
         send(ready.take_messages(), outbox);
         self.apply(ready.take_committed_entries());
+
         let mut storage = self.node.store().wl();
-        storage.append(ready.entries()).expect("entries that follow");
-        if let Some(state) = ready.hs() {
-            storage.set_hardstate(state.clone());
+        storage.append(ready.entries()).expect("the entries leave no gap in the log");
+        if let Some(hard_state) = ready.hs() {
+            storage.set_hardstate(hard_state.clone());
         }
         drop(storage);
+
+        // A follower's messages have to wait until the entries are stored.
         send(ready.take_persisted_messages(), outbox);
-        let mut light = self.node.advance(ready);
-        if let Some(commit) = light.commit_index() {
-            self.node.store().wl().mut_hard_state().set_commit(commit);
+
+        // Advancing may commit more entries and produce more messages.
+        let mut light_ready = self.node.advance(ready);
+        if let Some(commit_index) = light_ready.commit_index() {
+            self.node.store().wl().mut_hard_state().set_commit(commit_index);
         }
-        send(light.take_messages(), outbox);
-        self.apply(light.take_committed_entries());
+        send(light_ready.take_messages(), outbox);
+        self.apply(light_ready.take_committed_entries());
         self.node.advance_apply();
     }
 
-    fn is_ready(&self) -> bool {
+    fn is_established_leader(&self) -> bool {
         self.node.raft.state == StateRole::Leader && self.node.raft.commit_to_current_term()
     }
 
-    fn machine(&self) -> &Machine {
-        &self.machine
+    fn state_machine(&self) -> &StateMachine {
+        &self.state_machine
     }
 }

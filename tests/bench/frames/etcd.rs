@@ -1,69 +1,71 @@
-//! How long it takes from a message on the wire between real etcd processes to its mark on the
-//! stage.
+//! Measures how long it takes for a message between real etcd processes to appear in the cluster
+//! view.
 
 use std::env;
-use std::error::Error;
 use std::time::Duration;
 
-use driver::{KvorumServer, Page, Window, files};
-use serde_json::Value;
+use driver::{KvorumServer, Outcome, Page, Window, files};
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
 
-/// For each message that the hub reports, records when it was sent and when the next frame was
-/// drawn, by the shared wall clock.
-const WATCH: &str = "(() => {
-    const [times, Own, now] = [[], WebSocket, () => performance.timeOrigin + performance.now()];
-    let began = 0;
-    window.WebSocket = class extends Own {
-        constructor(...given) {
-            super(...given);
+use super::WARM_UP_DURATION;
+use crate::common::{numbers_in, p95};
+
+const MEASURE_DURATION: Duration = Duration::from_secs(8);
+
+/// For each message that the server reports, records the milliseconds from when it was sent until
+/// the next frame was drawn. The server and the browser share the same wall clock.
+const RECORD_DELAYS: &str = r#"(() => {
+    const delays = [];
+    const now = () => performance.timeOrigin + performance.now();
+    let runStartedAt = 0;
+
+    const NativeWebSocket = WebSocket;
+    window.WebSocket = class extends NativeWebSocket {
+        constructor(...args) {
+            super(...args);
             this.addEventListener('message', event => {
                 const text = new TextDecoder().decode(event.data);
-                began ||= +(text.match(/\"began_ms\":(\\d+)/)?.[1] ?? 0);
-                const sent = [...text.matchAll(/\"at\":(\\d+),\"what\":{\"sent\"/g)]
-                    .map(it => began + it[1] / 1000);
+                runStartedAt ||= +(text.match(/"began_ms":(\d+)/)?.[1] ?? 0);
+                const sendTimes = [...text.matchAll(/"at":(\d+),"what":{"sent"/g)]
+                    .map(match => runStartedAt + match[1] / 1000);
                 requestAnimationFrame(() => requestAnimationFrame(() =>
-                    times.push(...sent.map(it => now() - it))));
+                    delays.push(...sendTimes.map(sentAt => now() - sentAt))));
             });
         }
     };
-    window.marksSoFar = () => times.splice(0);
-})()";
+    window.takeDelays = () => delays.splice(0);
+})()"#;
 
-/// The time in which messages are watched.
-const MEASURE_DURATION: Duration = Duration::from_secs(8);
-
-/// The 95th percentile, in milliseconds.
-pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>> {
-    let data = tempfile::tempdir()?;
-    let (etcd, folder) =
-        (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
+/// Starts an etcd cluster, and returns the 95th percentile of the delay in milliseconds.
+pub(super) async fn measure_display_delay() -> Outcome<f64> {
+    let data_folder = tempfile::tempdir()?;
+    let etcd = env::var("ETCD").expect("$ETCD should name the etcd executable");
+    let data_path = data_folder.path().display().to_string();
     let arguments =
-        ["--etcd", &etcd, "--page", &files::app_folder(), "--data", &folder, "--fast", "--new"];
-    let (hub, addresses) = KvorumServer::start(&arguments, 1).await;
-    let mut p95 = 0.0;
+        ["--etcd", &etcd, "--page", &files::app_folder(), "--data", &data_path, "--fast", "--new"];
+    let (_server, urls) = KvorumServer::start(&arguments, 1).await;
+
+    let mut delays_ms = Vec::new();
     Window::FRESH_BROWSER
         .with_site(async |page| {
-            p95 = measure(page, &addresses[0]).await?;
+            delays_ms = record_delays(page, &urls[0]).await?;
+            eprintln!("{} etcd messages were shown", delays_ms.len());
             Ok(())
         })
         .await?;
-    drop(hub);
-    Ok(p95)
+    Ok(p95(delays_ms).map_or(0.0, f64::round))
 }
 
-async fn measure(page: &Page, address: &str) -> WebDriverResult<f64> {
-    page.add_init_script(WATCH).await?;
-    page.open_app_at(address).await?;
+async fn record_delays(page: &Page, url: &str) -> WebDriverResult<Vec<f64>> {
+    page.add_init_script(RECORD_DELAYS).await?;
+    page.open_app_at(url).await?;
     page.wait_for_leader_except(&[]).await?;
-    sleep(Duration::from_secs(1)).await;
-    page.run_js("return marksSoFar().length").await?;
+
+    // Discard the delays from while the app was starting.
+    sleep(WARM_UP_DURATION).await;
+    page.run_js("return takeDelays().length").await?;
+
     sleep(MEASURE_DURATION).await;
-    let times = page.run_js("return marksSoFar()").await?;
-    let mut times: Vec<f64> =
-        times.as_array().into_iter().flatten().filter_map(Value::as_f64).collect();
-    times.sort_by(f64::total_cmp);
-    eprintln!("{} messages of etcd on the stage", times.len());
-    Ok(times.get(times.len() * 95 / 100).map_or(0.0, |time| time.round()))
+    Ok(numbers_in(&page.run_js("return takeDelays()").await?))
 }

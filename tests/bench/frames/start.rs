@@ -1,67 +1,68 @@
-//! How long a first visit waits on a slow link: for the first picture, and for the module that
-//! takes over.
+//! Measures a first visit over a slow network: how soon the static picture of the cluster appears,
+//! and how soon the running app replaces it.
 
 use driver::{Outcome, Page, Site, Window};
-use serde_json::{Map, Value, json};
+use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
-/// A slow phone network: 1.6 Mbit/s, and 150 ms to the host and back.
+use crate::common::Report;
+
+/// A slow mobile network, with 1.6 Mbit/s and a round trip of 150 ms.
 const BYTES_PER_SECOND: u32 = 1_600_000 / 8;
 const LATENCY_MS: u32 = 150;
 
-/// Records when the first card was painted and when the module took over, since the navigation
-/// began.
-pub(crate) const WATCH: &str = "new MutationObserver((_, observer) => {
-    const painted = name =>
+/// Sets `firstCardAt` when the first node card has been painted, and `startedAt` when the running
+/// app has painted its own cards.
+pub(super) const RECORD_STARTUP: &str = "new MutationObserver((_, observer) => {
+    const recordAfterPaint = name =>
         requestAnimationFrame(() => setTimeout(() => window[name] ??= performance.now()));
+
     if (!document.querySelector('.card')) return;
-    painted('firstCardAt');
+    recordAfterPaint('firstCardAt');
+
     if (!document.querySelector('#app .card')) return;
     observer.disconnect();
-    painted('startedAt');
+    recordAfterPaint('startedAt');
 }).observe(document, { childList: true, subtree: true })";
 
-/// When the first card was painted.
-pub(crate) async fn first_card(page: &Page) -> WebDriverResult<f64> {
-    noted(page, "firstCardAt").await
-}
-
-/// When the module had drawn its own cards.
-pub(crate) async fn started(page: &Page) -> WebDriverResult<f64> {
-    noted(page, "startedAt").await
-}
-
-/// The instant that a script has noted under this name, once it has.
-pub(crate) async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
-    let ask = format!("return window.{name} ?? null");
-    page.wait_until(name, async || Ok(page.run_js(&ask).await?.as_f64())).await
-}
-
-/// Milliseconds from navigation to the first picture and to the running module, with a cold cache,
-/// by their names in the report.
-pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::Error + Send + Sync>>
-{
+/// Visits the app with a cold cache, and returns the times in milliseconds.
+pub(super) async fn measure_visit() -> Outcome<Report> {
     let site = Site::start().await;
-    let mut report = Map::new();
-    Window::FRESH_BROWSER
-        .open_at(&site.blank_page_url(), async |page| -> Outcome {
-            let cdp = page.driver().cdp();
-            cdp.send_raw("Network.enable", json!({})).await?;
-            let link = json!({
-                "offline": false,
-                "latency": LATENCY_MS,
-                "downloadThroughput": BYTES_PER_SECOND,
-                "uploadThroughput": BYTES_PER_SECOND,
-            });
-            cdp.send_raw("Network.emulateNetworkConditions", link).await?;
-            page.add_init_script(WATCH).await?;
-            page.load_url(&site.url()).await?;
-            let picture = first_card(page).await?.round();
-            report.insert("first_picture_ms_throttled".to_owned(), picture.into());
-            let started = started(page).await?.round();
-            report.insert("first_cards_ms_throttled".to_owned(), started.into());
-            Ok(())
-        })
-        .await?;
+    let mut report = Report::new();
+
+    let visit = async |page: &Page| {
+        throttle_network(page).await?;
+        page.add_init_script(RECORD_STARTUP).await?;
+
+        page.load_url(&site.url()).await?;
+        let picture_ms = wait_for_timestamp(page, "firstCardAt").await?;
+        let app_started_ms = wait_for_timestamp(page, "startedAt").await?;
+
+        report.insert("first_picture_ms_throttled".to_owned(), picture_ms.round().into());
+        report.insert("first_cards_ms_throttled".to_owned(), app_started_ms.round().into());
+        Ok(())
+    };
+    Window::FRESH_BROWSER.open_at(&site.blank_page_url(), visit).await?;
     Ok(report)
+}
+
+async fn throttle_network(page: &Page) -> WebDriverResult<()> {
+    let conditions = json!({
+        "offline": false,
+        "latency": LATENCY_MS,
+        "downloadThroughput": BYTES_PER_SECOND,
+        "uploadThroughput": BYTES_PER_SECOND,
+    });
+
+    let devtools = page.driver().cdp();
+    devtools.send_raw("Network.enable", json!({})).await?;
+    devtools.send_raw("Network.emulateNetworkConditions", conditions).await?;
+    Ok(())
+}
+
+/// Waits until a script has stored a timestamp in the global variable `name`, and returns it as
+/// milliseconds since the navigation began.
+pub(super) async fn wait_for_timestamp(page: &Page, name: &str) -> WebDriverResult<f64> {
+    let script = format!("return window.{name} ?? null");
+    page.wait_until(name, async || Ok(page.run_js(&script).await?.as_f64())).await
 }
