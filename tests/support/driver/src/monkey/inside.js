@@ -125,6 +125,7 @@
       within: !!focus?.closest(POPUPS),
       clock: document.getElementById("clock")?.innerText ?? "",
       plays: !!document.querySelector(".transport .play")?.title.startsWith("Pause"),
+      replaced: !!document.querySelector(".page[data-practice=open], .page[data-board]"),
       working: findVisible(".notice.progress").map((element) => normalize(element.innerText))[0] ?? null,
       said: findVisible("[role=alert]").map((element) => normalize(element.innerText)).filter(Boolean),
       guided: findVisible("section.guide").map((element) => normalize(element.innerText))[0] ?? null,

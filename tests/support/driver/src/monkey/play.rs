@@ -354,8 +354,8 @@ impl MonkeySession<'_> {
         Ok(())
     }
 
-    /// Clicks *Play* and checks that cluster time advances, unless an alert or a running job
-    /// explains why it doesn't. Leaves the cluster paused.
+    /// Clicks *Play* and checks that cluster time advances, unless the page explains why it
+    /// doesn't. Leaves the cluster paused.
     async fn check_time_advances(&mut self) -> WebDriverResult<()> {
         let Some(first_snapshot) = &self.snapshot else { return Ok(()) };
         let start_clock = first_snapshot.clock.clone();
@@ -363,7 +363,9 @@ impl MonkeySession<'_> {
         let mut has_clicked_play = false;
 
         while let Some(snapshot) = &self.snapshot {
-            let has_explanation = !snapshot.alerts.is_empty() || snapshot.job_progress.is_some();
+            let has_explanation = !snapshot.alerts.is_empty()
+                || snapshot.job_progress.is_some()
+                || snapshot.is_cluster_replaced;
             if snapshot.clock != start_clock || has_explanation {
                 break;
             }

@@ -42,6 +42,9 @@ pub struct PageSnapshot {
     /// Whether the *Play* button has turned into *Pause*.
     #[serde(rename = "plays")]
     pub is_playing: bool,
+    /// Whether a practice problem or the blackboard has replaced the cluster and its controls.
+    #[serde(rename = "replaced")]
+    pub is_cluster_replaced: bool,
     /// The progress text of a job that's running.
     #[serde(rename = "working")]
     pub job_progress: Option<String>,
