@@ -19,6 +19,7 @@
 use std::io::{self, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::Mutex;
+use std::thread;
 use std::time::Duration;
 
 use crate::lock;
@@ -27,6 +28,10 @@ use crate::system::platform::{self, Signal};
 /// How often to call [`Process::exit_status`]. Waiting for a process's pipes to close isn't
 /// reliable, because a descendant may keep them open.
 pub(crate) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
+
+/// How often and how many times to check whether a paused child has stopped.
+const STOP_POLL_INTERVAL: Duration = Duration::from_millis(1);
+const MAX_STOP_POLLS: u32 = 500;
 
 /// The guard recognizes this process's descendants by this environment variable.
 const RUN_ID_VARIABLE: &str = "KVORUM_RUN";
@@ -122,10 +127,28 @@ impl Process {
         &mut self.child
     }
 
-    /// Pauses or resumes the whole group.
+    /// Pauses or resumes the whole group. Pausing waits for the child to stop, but it can't wait
+    /// for the child's descendants.
     pub fn set_paused(&self, is_paused: bool) -> io::Result<()> {
         let signal = if is_paused { Signal::Pause } else { Signal::Resume };
-        platform::signal_group(self.child.id(), signal)
+        platform::signal_group(self.child.id(), signal)?;
+
+        if is_paused {
+            self.wait_until_stopped();
+        }
+        Ok(())
+    }
+
+    /// A signal doesn't take effect until one of the child's threads is scheduled to receive it.
+    /// Until then, its other threads could still respond to a request that was sent after the
+    /// pause. The wait is limited, because a child that's stuck in a disk operation can't stop.
+    fn wait_until_stopped(&self) {
+        for _ in 0..MAX_STOP_POLLS {
+            if !platform::is_child_running(self.child.id()) {
+                return;
+            }
+            thread::sleep(STOP_POLL_INTERVAL);
+        }
     }
 
     /// Returns the exit status without waiting, or `None` if the process is still running.
@@ -148,6 +171,33 @@ impl Drop for Process {
             && let Some(guard) = &mut *lock(&GUARD)
         {
             guard.remove_group(self.child.id());
+        }
+    }
+}
+
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    fn is_stopped(process: &Process) -> bool {
+        let status = fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap();
+        status.contains("State:\tT")
+    }
+
+    #[test]
+    fn pausing_returns_only_once_the_process_has_stopped() {
+        let process = Process::start(Command::new("sleep").arg("600")).unwrap();
+
+        // A signal sometimes takes effect at once, so a single attempt would prove little.
+        for attempt in 1..=100 {
+            process.set_paused(true).unwrap();
+            assert!(is_stopped(&process), "attempt {attempt}");
+
+            process.set_paused(false).unwrap();
+            assert!(!is_stopped(&process), "attempt {attempt}");
         }
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionbio};
-use rustix::process::{self, Pid, kill_process_group};
+use rustix::process::{self, Pid, WaitId, WaitIdOptions, kill_process_group, waitid};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::Signal;
@@ -91,6 +91,17 @@ pub fn lead_new_group(command: &mut Command) -> io::Result<()> {
 /// Sends a signal to every process in a group.
 pub fn signal_group(group_id: u32, signal: Signal) -> io::Result<()> {
     Ok(kill_process_group(pid(group_id)?, signal.into())?)
+}
+
+/// Whether one of our children has neither exited nor been stopped by a signal.
+pub fn is_child_running(id: u32) -> bool {
+    // `NOWAIT` leaves the exit status for `Child` to collect.
+    let options = WaitIdOptions::STOPPED
+        | WaitIdOptions::EXITED
+        | WaitIdOptions::NOHANG
+        | WaitIdOptions::NOWAIT;
+    let state_change = pid(id).and_then(|pid| waitid(WaitId::Pid(pid), options));
+    matches!(state_change, Ok(None))
 }
 
 /// Sends SIGINT to one process, as if Ctrl-C had been pressed.

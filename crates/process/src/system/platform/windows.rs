@@ -75,6 +75,11 @@ pub fn signal_group(_: u32, _: Signal) -> io::Result<()> {
     Err(wsl_required_error())
 }
 
+/// Returns `false`, because there's never a paused child to wait for.
+pub fn is_child_running(_: u32) -> bool {
+    false
+}
+
 /// Does nothing, because Ctrl-C already reaches every process in the console.
 pub fn send_interrupt(_: u32) -> io::Result<()> {
     Ok(())
