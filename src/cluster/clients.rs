@@ -5,7 +5,9 @@
 use kvorum_playground::view::MessageEnd;
 use kvorum_render::content::LastRequest;
 use kvorum_render::format::columns::{has_right_to_left, truncate_to_columns};
-use kvorum_render::geometry::clients::{Lines, MIN_WIDTH_FOR_TEXT};
+use kvorum_render::geometry::clients::{
+    Lines, MIN_WIDTH_FOR_TEXT, columns_beside_response, columns_without_response,
+};
 use kvorum_render::geometry::layout::{Layout, Rect};
 use yew::{Callback, Html, html};
 
@@ -102,10 +104,10 @@ fn request_summary(
     rect: &Rect,
     client_name: &dyn Fn(MessageEnd) -> String,
 ) -> Html {
-    let operation = |request: &LastRequest| {
+    let operation = |request: &LastRequest, max_columns: usize| {
         let name =
             request.anonymous_sender().map_or_else(|| client_name(request.client), String::from);
-        let text = fitted_operation(&request.operation, rect);
+        let text = fitted_operation(&request.operation, max_columns);
         html! { <><b>{ name + ":" }</b><span translate="no">{ text }</span></> }
     };
 
@@ -114,7 +116,7 @@ fn request_summary(
         let single_line = |request, note: Option<String>| {
             let content = html! {
                 <>
-                    { operation(request) }
+                    { operation(request, columns_beside_response(rect)) }
                     { response(request) }
                     { warning(request) }
                     if let Some(note) = note { <small>{ note }</small> }
@@ -125,8 +127,11 @@ fn request_summary(
         return [single_line(second, note), single_line(latest, None)].into_iter().collect();
     }
 
-    let is_stale = latest.missed.is_some();
-    let request = operation(latest);
+    let arrangement = Lines::fitting(rect, &latest.operation, latest.missed.is_some());
+    let request = match arrangement {
+        Lines::One | Lines::MissedWriteBelow => operation(latest, columns_beside_response(rect)),
+        Lines::ResponseBelow | Lines::Three => operation(latest, columns_without_response(rect)),
+    };
     // The node's name gives way to the count of pending requests, and remains in the tooltip.
     let detail = note.unwrap_or_else(|| latest.source.clone());
     let response = html! { <>{ response(latest) }<small>{ detail }</small></> };
@@ -138,7 +143,7 @@ fn request_summary(
         None => warning(latest),
     };
 
-    let lines = match Lines::fitting(rect, is_stale) {
+    let lines = match arrangement {
         Lines::One => vec![html! { <>{ request }{ response }{ explanation }</> }],
         Lines::MissedWriteBelow => {
             vec![html! { <>{ request }{ response }</> }, explanation.unwrap_or_default()]
@@ -192,19 +197,10 @@ fn warning(request: &LastRequest) -> Option<Html> {
 
 /// CSS cuts off the right end of a request, which is where an Arabic or Hebrew value begins, so
 /// such a request is shortened here instead.
-fn fitted_operation(operation: &str, rect: &Rect) -> String {
-    // In pixels.
-    const NAME_WIDTH: f64 = 56.0;
-    const RESPONSE_WIDTH: f64 = 136.0;
-    const CHAR_WIDTH: f64 = 8.0;
-
-    if !has_right_to_left(operation) {
-        return operation.to_string();
+fn fitted_operation(operation: &str, max_columns: usize) -> String {
+    if has_right_to_left(operation) {
+        truncate_to_columns(operation, max_columns)
+    } else {
+        operation.to_string()
     }
-
-    let mut room = rect.width - NAME_WIDTH;
-    if Lines::fitting(rect, false) == Lines::One {
-        room -= RESPONSE_WIDTH;
-    }
-    truncate_to_columns(operation, (room / CHAR_WIDTH) as usize)
 }

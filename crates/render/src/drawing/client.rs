@@ -87,7 +87,7 @@ fn request_lines(
     let source = Span::plain(note.as_ref().unwrap_or(&latest.source));
     let missed_write =
         latest.missed.iter().map(|write| Span::bold(format!("stale: {write}"), "fault"));
-    match Lines::fitting(place, is_stale) {
+    match Lines::fitting(place, &latest.operation, is_stale) {
         Lines::One => vec![[request, answer, source].into_iter().chain(missed_write).collect()],
         Lines::MissedWriteBelow => vec![vec![request, answer, source], missed_write.collect()],
         Lines::ResponseBelow => {

@@ -2,6 +2,7 @@
 
 use super::frame::Frame;
 use super::layout::{Layout, Rect};
+use crate::format::columns::columns;
 
 /// A narrower client shows only its name.
 pub const MIN_WIDTH_FOR_TEXT: f64 = 100.0;
@@ -9,7 +10,7 @@ pub const MIN_WIDTH_FOR_TEXT: f64 = 100.0;
 /// From this width on, two clients can have a line each, in small text.
 pub const MIN_WIDTH_FOR_TWO: f64 = 186.0;
 
-/// From this width on, a request and its response share a line.
+/// From this width on, a short request and its response share a line.
 const MIN_WIDTH_FOR_ONE_LINE: f64 = 300.0;
 
 /// From this width on, that line can also name the write that a stale read missed.
@@ -19,8 +20,10 @@ const MIN_WIDTH_FOR_STALE_LINE: f64 = 420.0;
 const FULL_WIDTH: f64 = 328.0;
 const FULL_STALE_WIDTH: f64 = 460.0;
 
-/// Where clients have cards, requests tend to have a condition, which makes them longer.
-const FULL_WIDTH_BELOW_CARDS: f64 = 400.0;
+// Estimates of how much room the parts of a line take, in pixels.
+const NAME_WIDTH: f64 = 56.0;
+const RESPONSE_WIDTH: f64 = 136.0;
+const CHAR_WIDTH: f64 = 8.0;
 
 /// The height of a client with three lines of text, and the widths to try for it.
 const TALL_HEIGHT: f64 = 68.0;
@@ -56,18 +59,47 @@ pub enum Lines {
 }
 
 impl Lines {
-    /// Chooses the fewest lines that fit in `place`.
-    pub fn fitting(place: &Rect, is_stale: bool) -> Self {
-        if is_stale && place.width >= MIN_WIDTH_FOR_STALE_LINE {
+    /// Chooses the fewest lines that fit in `place`. The response's own length doesn't count, or
+    /// the lines would jump when it arrives.
+    pub fn fitting(place: &Rect, operation: &str, is_stale: bool) -> Self {
+        if is_stale {
+            return Self::fitting_stale_read(place);
+        }
+
+        let is_short = columns(operation) <= columns_beside_response(place);
+        if is_short && place.width >= MIN_WIDTH_FOR_ONE_LINE {
+            Self::One
+        } else {
+            Self::ResponseBelow
+        }
+    }
+
+    /// The write that a stale read missed matters more than the end of a long key.
+    fn fitting_stale_read(place: &Rect) -> Self {
+        if place.width >= MIN_WIDTH_FOR_STALE_LINE {
             Self::One
         } else if place.width >= MIN_WIDTH_FOR_ONE_LINE {
-            if is_stale { Self::MissedWriteBelow } else { Self::One }
-        } else if is_stale && place.height >= TALL_HEIGHT {
+            Self::MissedWriteBelow
+        } else if place.height >= TALL_HEIGHT {
             Self::Three
         } else {
             Self::ResponseBelow
         }
     }
+}
+
+/// About how long a request can be if it has a line to itself.
+pub fn columns_without_response(place: &Rect) -> usize {
+    ((place.width - NAME_WIDTH) / CHAR_WIDTH) as usize
+}
+
+/// About how long a request can be if it shares a line with its response.
+pub fn columns_beside_response(place: &Rect) -> usize {
+    /// `requests.css` cuts off a response that's wider than this share of the box.
+    const MAX_RESPONSE_SHARE: f64 = 0.4;
+
+    let response_width = RESPONSE_WIDTH.min(place.width * MAX_RESPONSE_SHARE);
+    ((place.width - NAME_WIDTH - response_width) / CHAR_WIDTH) as usize
 }
 
 /// Returns the layout with the clients as wide as they need to be, as far as there's room.
@@ -113,15 +145,7 @@ fn box_width(frame: Frame, needs: ClientNeeds) -> f64 {
     } else {
         room
     };
-
-    let full_width = if needs.has_stale_read {
-        FULL_STALE_WIDTH
-    } else if frame.has_client_cards() {
-        FULL_WIDTH_BELOW_CARDS
-    } else {
-        FULL_WIDTH
-    };
-    max_width.min(full_width)
+    max_width.min(if needs.has_stale_read { FULL_STALE_WIDTH } else { FULL_WIDTH })
 }
 
 /// The width that *Add client* keeps. It shrinks to an icon rather than cost a request a line, and

@@ -63,10 +63,6 @@ impl Frame {
         Self { button_room: if width > 0.0 { width + self.control_gap } else { 0.0 }, ..self }
     }
 
-    pub(super) fn has_client_cards(&self) -> bool {
-        self.client_row_height > 0.0
-    }
-
     /// The middle of what the clients' cards leave of the view.
     pub(super) fn centre(&self) -> Rect {
         Rect::around(self.width / 2.0, (self.height - self.client_row_height) / 2.0, (0.0, 0.0))

@@ -209,7 +209,7 @@ fn on_a_projector_up_to_five_nodes_stay_readable_above_two_clients() {
 }
 
 #[test]
-fn a_request_takes_one_line_on_a_laptop_and_a_projector() {
+fn a_short_request_takes_one_line_on_a_laptop_and_a_projector() {
     for (width, height) in BESIDE_LOGS {
         for has_stale_read in [false, true] {
             let whole = readable_layout(width, height, &nodes(9));
@@ -219,7 +219,7 @@ fn a_request_takes_one_line_on_a_laptop_and_a_projector() {
             let layout = with_large_clients(&whole, needs);
 
             assert_eq!(
-                Lines::fitting(&layout.you, has_stale_read),
+                Lines::fitting(&layout.you, "set city = Oslo", has_stale_read),
                 Lines::One,
                 "{width} × {height}"
             );
@@ -227,4 +227,14 @@ fn a_request_takes_one_line_on_a_laptop_and_a_projector() {
             assert_apart(&layout, &[layout.buttons()[1], layout.you], 8.0);
         }
     }
+}
+
+#[test]
+fn a_long_request_takes_the_line_above_its_response() {
+    let needs = ClientNeeds { has_user_request: true, ..ClientNeeds::default() };
+    let layout = with_large_clients(&Layout::new(1_000.0, 600.0, &nodes(3)), needs);
+
+    let lines = Lines::fitting(&layout.you, "set counter 2 if revision 3", false);
+
+    assert_eq!(lines, Lines::ResponseBelow);
 }
