@@ -89,6 +89,10 @@ pub const CHALLENGES: &[Entry] = entries![
     "missing-money" => Rating { difficulty: "medium", minutes: 9 },
 ];
 
+/// The challenges that rest on a lesson in the middle of their chapter, each with that lesson.
+const PREREQUISITES: [(&str, &str); 3] =
+    [("two-holders", "locks"), ("lingering-lock", "locks"), ("missing-money", "transactions")];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Rating {
     difficulty: &'static str,
@@ -276,6 +280,11 @@ impl Entry {
             "logs" | "faults" | "reads" | "using-the-store" | "other-protocols" => "medium",
             _ => "hard",
         })
+    }
+
+    /// Whether this challenge rests on one of these lessons.
+    pub fn needs_any_of(&self, lessons: &[Self]) -> bool {
+        lessons.iter().any(|lesson| PREREQUISITES.contains(&(self.id, lesson.id)))
     }
 
     pub fn is_challenge(&self) -> bool {

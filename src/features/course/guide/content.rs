@@ -67,14 +67,16 @@ impl GuideContent {
 }
 
 /// Suggests what to do after the lesson or challenge `id`: the next lesson, and an unsolved
-/// challenge from the same chapter. After a challenge, one from another chapter will do as well.
+/// challenge from the same chapter that doesn't need a later lesson. After a challenge, one from
+/// another chapter will do as well.
 pub(super) fn links_after(id: &Slug, progress: &Progress) -> NextLinks {
     let chapter = Entry::named(id.as_str()).map(Entry::chapter);
     let lesson_index = LESSONS.iter().position(|lesson| lesson.id == id.as_str());
+    let later_lessons = lesson_index.map_or(&[][..], |index| &LESSONS[index + 1..]);
 
     let is_candidate = |challenge: &&Entry| {
         let is_solved = progress.challenges.keys().any(|solved| solved.as_str() == challenge.id);
-        !is_solved && challenge.id != id.as_str()
+        !is_solved && challenge.id != id.as_str() && !challenge.needs_any_of(later_lessons)
     };
     let is_in_chapter = |challenge: &&Entry| Some(challenge.chapter()) == chapter;
 
@@ -84,7 +86,7 @@ pub(super) fn links_after(id: &Slug, progress: &Progress) -> NextLinks {
     }
 
     NextLinks {
-        lesson: lesson_index.and_then(|index| LESSONS.get(index + 1)),
+        lesson: later_lessons.first(),
         challenge,
         offers_comparison: lesson_index == Some(LESSONS.len() - 1),
     }
@@ -106,4 +108,22 @@ pub(crate) fn highlighted_tour_step(content: Option<&GuideContent>) -> Option<St
 pub(crate) fn step_subject(content: Option<&GuideContent>) -> Subject {
     let Some(GuideContent::Lesson(_, subject)) = content else { return Subject::default() };
     subject.clone()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn challenge_after(lesson: &str) -> Option<&'static str> {
+        let links = links_after(&Slug::new(lesson).unwrap(), &Progress::default());
+        links.challenge.map(|challenge| challenge.id)
+    }
+
+    #[test]
+    fn a_challenge_is_not_suggested_before_the_lesson_that_it_needs() {
+        assert_eq!(challenge_after("lost-update"), None);
+        assert_eq!(challenge_after("lost-response"), None);
+        assert_eq!(challenge_after("locks"), Some("two-holders"));
+        assert_eq!(challenge_after("watches"), Some("two-holders"));
+    }
 }
