@@ -21,7 +21,8 @@ const ESLINT_GLOBALS: &str = "17.16.0";
 const TYPESCRIPT: &str = "7.1.2";
 const RUFF: &str = "0.17.9";
 const YEW_FMT: &str = "0.6.3";
-const WASM_PACK: &str = "0.15.2";
+/// The lock file of 0.15.2 names a version of `webpki-roots` that Cargo can't find.
+const WASM_PACK: &str = "0.15.1";
 const PYRIGHT: &str = "1.1.414";
 const PRETTIER: &str = "3.10.3";
 const STYLELINT: &str = "18.3.0";
