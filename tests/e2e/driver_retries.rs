@@ -1,7 +1,34 @@
-//! Tests of the driver itself, which retries conditions that throw and clicks that miss.
+//! Tests of the driver itself, which retries failed starts, conditions that throw, and clicks that
+//! miss.
 
 use driver::{Outcome, Site, Window};
 use serde_json::json;
+
+#[cfg(unix)]
+#[tokio::test]
+async fn chromedriver_is_started_again_if_its_port_is_in_use() -> Outcome {
+    use std::net::{Ipv4Addr, TcpListener, TcpStream};
+    use std::process::Command;
+
+    use driver::files::path_from_env;
+    use driver::start_chromedriver;
+
+    /// Runs chromedriver (`$0`), but only the first time on the port that's in use.
+    const COLLIDE_ONCE: &str = r#"mkdir tried && exec "$0" --port="$TAKEN_PORT"; exec "$0" "$@""#;
+
+    let folder = tempfile::tempdir()?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let taken_port = listener.local_addr()?.port();
+    let mut command = Command::new("sh");
+    command.args(["-c", COLLIDE_ONCE]).arg(path_from_env("CHROMEDRIVER"));
+    command.current_dir(&folder).env("TAKEN_PORT", taken_port.to_string());
+
+    let (_driver, port) = start_chromedriver(&mut command, folder.path()).await;
+
+    assert_ne!(port, taken_port);
+    TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+    Ok(())
+}
 
 #[tokio::test]
 async fn a_wait_retries_a_condition_that_throws() -> Outcome {

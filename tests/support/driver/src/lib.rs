@@ -41,7 +41,7 @@ pub mod states;
 pub mod stories;
 mod translator;
 
-pub use chromium::{ColorScheme, Window, always_render_full_viewport};
+pub use chromium::{ColorScheme, Window, always_render_full_viewport, start_chromedriver};
 pub use page::{Outcome, Page};
 pub use server::KvorumServer;
 pub use site::{HoldMode, Site};

@@ -1,10 +1,7 @@
 //! Starts Chromium and chromedriver, and keeps a pool of browsers for tests to reuse.
 
-use std::fs;
-use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
-use std::time::Duration;
 
 use kvorum_process::system::scratch::ScratchFolder;
 use serde_json::json;
@@ -13,10 +10,10 @@ use thirtyfour::{
     CapabilitiesHelper, ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel,
     PageLoadStrategy, WebDriver,
 };
-use tokio::time::{sleep, timeout};
 
+use super::startup::{start_chromedriver, start_with_log, wait_for_debugger_port};
 use crate::files::path_from_env;
-use crate::process::{self, Process};
+use crate::process::Process;
 
 /// Flags that make the browser headless, keep it offline, and make its rendering independent of the
 /// screen.
@@ -59,9 +56,6 @@ const AUTOMATION_FLAGS: [&str; 14] = [
     "--use-mock-keychain",
 ];
 
-const START_TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
 /// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder`
 /// removes their folders.
 static IDLE_BROWSERS: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
@@ -102,11 +96,9 @@ impl Browser {
         }
         command.arg(format!("--user-data-dir={}", profile.display())).arg("about:blank");
         let browser = start_with_log(&mut command, folder, "browser.log");
-        let driver =
-            start_with_log(Command::new(chromedriver).arg("--port=0"), folder, "driver.log");
-
-        let debugger_port = wait_for_port(&profile.join("DevToolsActivePort"), "").await;
-        let driver_port = wait_for_port(&folder.join("driver.log"), "successfully on port ").await;
+        let (driver, driver_port) =
+            start_chromedriver(&mut Command::new(chromedriver), folder).await;
+        let debugger_port = wait_for_debugger_port(&profile).await;
         Self {
             debugger_address: format!("127.0.0.1:{debugger_port}"),
             driver_url: format!("http://127.0.0.1:{driver_port}"),
@@ -176,29 +168,4 @@ fn has_little_shared_memory() -> bool {
     let available =
         table.lines().nth(1).and_then(|row| row.split_whitespace().nth(3)?.parse().ok());
     available.is_none_or(|kilobytes: u64| kilobytes < MIN_KILOBYTES)
-}
-
-/// Starts `command`, keeping its temporary files and its log in `folder`.
-fn start_with_log(command: &mut Command, folder: &Path, log_name: &str) -> Process {
-    process::start_logging_to(command.env("TMPDIR", folder), &folder.join(log_name))
-}
-
-/// Waits until `file` contains a port number after `prefix`, and returns the number.
-async fn wait_for_port(file: &Path, prefix: &str) -> String {
-    let polling = async {
-        loop {
-            let text = fs::read_to_string(file).unwrap_or_default();
-            let rest = text.split_once(prefix).map_or("", |(_, rest)| rest);
-            // The number may be only partly written until another character follows it.
-            if let Some((port, _)) = rest.split_once(|c: char| !c.is_ascii_digit()) {
-                return port.to_owned();
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-    };
-
-    timeout(START_TIMEOUT, polling).await.unwrap_or_else(|_| {
-        let text = fs::read_to_string(file).unwrap_or_default();
-        panic!("the browser or its driver does not start; {} says {text:?}", file.display())
-    })
 }

@@ -2,6 +2,7 @@
 
 mod browser;
 mod devtools;
+mod startup;
 
 use crate::failures;
 use crate::page::{Outcome, Page, RoleSource};
@@ -12,6 +13,7 @@ pub use devtools::always_render_full_viewport;
 pub(crate) use devtools::{
     click_at, find_all, focused_role_and_name, load, reload, take_console_errors,
 };
+pub use startup::start_chromedriver;
 
 /// The settings of the browser window that a test runs in.
 #[derive(Clone, Copy, Debug)]
