@@ -105,7 +105,7 @@ async fn the_two_leaders_demonstration_fits_on_a_short_phone() -> Outcome {
         .filter(value => value.scrollWidth > value.clientWidth).length";
     const VERTICAL_OVERFLOW: &str = "return document.documentElement.scrollHeight - innerHeight";
 
-    Window { height: 664, ..Window::PHONE }
+    Window::SHORT_PHONE
         .open("?seed=42&mode=watch&speed=1000", async |page| {
             let old = page.wait_for_leader_except(&[]).await?;
             click_suggestion(page, "Set city = Oslo").await?;

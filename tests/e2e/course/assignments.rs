@@ -399,7 +399,7 @@ async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
         assert!(button.y + button.height <= guide.y + guide.height, "{button:?} in {guide:?}");
         Ok(())
     };
-    Window { height: 664, ..Window::PHONE }.open(&assignment_query(&assignment(2)), scenario).await
+    Window::SHORT_PHONE.open(&assignment_query(&assignment(2)), scenario).await
 }
 
 #[tokio::test]

@@ -7,7 +7,6 @@ use kvorum_course::{LESSONS, Lesson, LessonStep};
 use serde_json::{Value, json};
 
 const PROJECTOR: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
-const SHORT_PHONE: Window = Window { height: 664, ..Window::PHONE };
 
 /// JavaScript that plays one step and lists what's wrong with its picture.
 const CHECK_STEP: &str = include_str!("lesson_subjects.js");
@@ -49,12 +48,12 @@ async fn the_subject_of_every_step_is_visible_uncovered_and_whole() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_conditional_request_and_the_nodes_are_whole_in_every_mode() -> Outcome {
+async fn a_conditional_request_and_the_nodes_are_whole_in_watch_play_and_study_modes() -> Outcome {
     const STEP: usize = 8;
     let subject = json!({ "nodes": [1, 2, 3], "entries": [], "client": true, "clients": [] });
     let script = format!("return (\n{CHECK_STEP})({STEP}, {subject})");
 
-    for window in [Window::LAPTOP, SHORT_PHONE] {
+    for window in [Window::LAPTOP, Window::SHORT_PHONE] {
         let scenario = async |page: &Page| {
             for mode in ["watch", "play", "study"] {
                 page.open_app(&format!("?lesson=lost-response&step={STEP}&mode={mode}")).await?;

@@ -330,14 +330,13 @@ async fn a_question_in_a_talk_becomes_a_poll_that_fits_a_small_phone() -> Outcom
         });
     }";
     let server = ClassServer::start().await;
-    let small_phone = Window { height: 664, ..Window::PHONE };
 
     Window::LAPTOP
         .open_at(&server.seeded_host_url(), async |host| {
             server.close_invitation(host).await?;
             host.drop_files(&[("majorities.kvorum", WALKTHROUGH)]).await?;
 
-            small_phone
+            Window::SHORT_PHONE
                 .open_at(&server.class_url, async |anna| {
                     anna.wait_for_js("all answers in sight", ALL_ANSWERS_ARE_VISIBLE, &[]).await?;
                     anna.click("button", "Three votes, its own included").await?;

@@ -50,6 +50,8 @@ impl Window {
         init_script: "",
     };
     pub const PHONE: Self = Self { width: 390, height: 844, ..Self::LAPTOP };
+    /// A phone whose browser is showing its toolbars.
+    pub const SHORT_PHONE: Self = Self { height: 664, ..Self::PHONE };
     /// A laptop with its own browser, for tests that depend on a browser's caches and history.
     pub const FRESH_BROWSER: Self = Self { needs_fresh_browser: true, ..Self::LAPTOP };
 
