@@ -114,16 +114,25 @@ pub(crate) fn step_subject(content: Option<&GuideContent>) -> Subject {
 mod tests {
     use super::*;
 
-    fn challenge_after(lesson: &str) -> Option<&'static str> {
-        let links = links_after(&Slug::new(lesson).unwrap(), &Progress::default());
+    fn challenge_after(lesson: &str, solved: &[&str]) -> Option<&'static str> {
+        let mut progress = Progress::default();
+        for challenge in solved {
+            progress.built(&Slug::new(*challenge).unwrap(), 1, 0);
+        }
+
+        let links = links_after(&Slug::new(lesson).unwrap(), &progress);
         links.challenge.map(|challenge| challenge.id)
     }
 
     #[test]
     fn a_challenge_is_not_suggested_before_the_lesson_that_it_needs() {
-        assert_eq!(challenge_after("lost-update"), None);
-        assert_eq!(challenge_after("lost-response"), None);
-        assert_eq!(challenge_after("locks"), Some("two-holders"));
-        assert_eq!(challenge_after("watches"), Some("two-holders"));
+        assert_eq!(challenge_after("lost-update", &[]), None);
+        assert_eq!(challenge_after("lost-response", &[]), None);
+        assert_eq!(challenge_after("locks", &[]), Some("two-holders"));
+        assert_eq!(challenge_after("watches", &[]), Some("two-holders"));
+
+        let about_locks = ["two-holders", "lingering-lock"];
+        assert_eq!(challenge_after("watches", &about_locks), None);
+        assert_eq!(challenge_after("transactions", &about_locks), Some("missing-money"));
     }
 }
