@@ -145,7 +145,9 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
     if press.is_modified() {
         return;
     }
-    if let Some(request) = guide_request(&event.key(), focus, session) {
+    // A sheet is in front of the lesson, so Escape closes the sheet first.
+    let is_closing_sheet = is_escape && has_open_sheet(session);
+    if !is_closing_sheet && let Some(request) = guide_request(&event.key(), focus, session) {
         event.prevent_default();
         session.send(request);
     } else if is_escape {
@@ -167,12 +169,14 @@ fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequ
     session.state().accepts_remote().then_some(request)
 }
 
+/// On narrow screens, the side panels open as sheets that cover the cluster.
+fn has_open_sheet(session: &Session) -> bool {
+    has_sheets() && dom::is_displayed(".sheet-button") && session.state().panels.sheet.is_some()
+}
+
 /// Handles the Escape key by leaving the text field or closing the topmost popup, sheet, or notice.
 fn on_escape(focus: Focus, session: &Session) {
-    // On narrow screens, the side panels open as sheets that cover the cluster.
-    let has_sheet = has_sheets()
-        && dom::is_displayed(".sheet-button")
-        && session.state().panels.sheet.is_some();
+    let has_sheet = has_open_sheet(session);
     if focus == Focus::Text && !has_sheet {
         // Leave the text field, so that shortcuts work again.
         focus::set(".stage");

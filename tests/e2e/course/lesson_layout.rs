@@ -6,7 +6,6 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 const SMALL_LAPTOP: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
-const SHORT_PHONE: Window = Window { height: 664, ..Window::PHONE };
 
 /// A question with three answers, which is asked while RequestVote messages are in flight.
 const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000&mode=watch";
@@ -87,7 +86,7 @@ async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
         assert_eq!(count_visible(page, ".message-callout").await?, json!(0));
         Ok(wait_until_guide_fits(page).await?)
     };
-    SHORT_PHONE.open(QUESTION, scenario).await
+    Window::SHORT_PHONE.open(QUESTION, scenario).await
 }
 
 #[tokio::test]
@@ -99,7 +98,7 @@ async fn a_phone_lists_the_first_lesson_in_the_upper_half_of_the_screen() -> Out
         assert!(first_lesson.y < 664.0 / 2.0, "{first_lesson:?}");
         Ok(())
     };
-    SHORT_PHONE.open("?seed=1&paused&mode=watch", scenario).await
+    Window::SHORT_PHONE.open("?seed=1&paused&mode=watch", scenario).await
 }
 
 #[tokio::test]
@@ -129,6 +128,31 @@ async fn the_prompt_before_showing_a_solution_takes_and_returns_the_focus() -> O
         Ok(page.wait_for_focus("button", "Show the solution").await?)
     };
     Window::LAPTOP.open("?challenge=quiet-election&mode=watch", scenario).await
+}
+
+#[tokio::test]
+async fn a_long_question_fits_a_short_phone_in_study_mode() -> Outcome {
+    let scenario = async |page: &Page| {
+        page.wait_for_text_in("group", "Answers", "The first attempt got the job").await?;
+        Ok(wait_until_guide_fits(page).await?)
+    };
+    Window::SHORT_PHONE.open("?lesson=lost-response&step=10&mode=study", scenario).await
+}
+
+#[tokio::test]
+async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
+    let scenario = async |page: &Page| {
+        page.click("button", "Show details").await?;
+        page.find("button", "Hide details").await?;
+
+        page.press_keys(Key::Escape + "").await?;
+        page.find("button", "Show details").await?;
+        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+
+        page.press_keys(Key::Escape + "").await?;
+        Ok(page.wait_until_gone("region", "Guide").await?)
+    };
+    Window::SHORT_PHONE.open("?lesson=split-vote&step=2&mode=study", scenario).await
 }
 
 #[tokio::test]
@@ -195,5 +219,5 @@ async fn a_tap_on_the_dimmed_page_only_closes_the_glossary() -> Outcome {
         page.tap("button", "Show me").await?;
         Ok(page.wait_until_gone("group", "Answers").await?)
     };
-    SHORT_PHONE.open(QUESTION, scenario).await
+    Window::SHORT_PHONE.open(QUESTION, scenario).await
 }
