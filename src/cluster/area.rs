@@ -114,6 +114,7 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
             aria-label="Cluster view"
             tabindex="-1"
             data-drawing={is_preview.then_some("true")}
+            data-client-cards={view.clients.is_some().then_some("true")}
             onpointerdown={gestures.on_down}
             onpointermove={gestures.on_move}
             onpointerup={gestures.on_up}

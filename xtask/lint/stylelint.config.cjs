@@ -39,6 +39,8 @@ module.exports = {
       width: ["600px", "900px", "1200px", "1800px"],
       height: ["560px", "800px"],
     },
+    // With `:has()` on an ancestor of the cards, Chromium often restyles all of them at once.
+    "selector-disallowed-list": [/\.(stage|cards)(\[[^\]]*\])*:has\(/],
     // This rule compares selectors that can't match the same element, such as `.a p` and `.b > p`.
     "no-descending-specificity": null,
     // Safari still needs the prefix for these.
