@@ -120,13 +120,18 @@ pub(super) fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<Keyboa
         let request = match event.key().as_str() {
             "ArrowRight" | "PageDown" => GuideRequest::Next,
             "ArrowLeft" | "PageUp" => GuideRequest::Back,
-            "Escape" if !dom::exists(":popover-open") => GuideRequest::Leave,
+            "Escape" if !has_something_to_close() => GuideRequest::Leave,
             _ => return,
         };
         event.prevent_default();
         event.stop_propagation();
         on_request.emit(request);
     })
+}
+
+/// Whether Escape has to close a popover, or a narrow screen's sheet, before it leaves the lesson.
+fn has_something_to_close() -> bool {
+    dom::exists(":popover-open") || dom::is_displayed("[data-sheet] .sheet-button")
 }
 
 fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> GuideParts {

@@ -141,10 +141,20 @@ async fn a_long_question_fits_a_short_phone_in_study_mode() -> Outcome {
 
 #[tokio::test]
 async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
+    const IS_IN_SHEET: &str = "() => document.activeElement.closest('#sheet-log') !== null";
+
     let scenario = async |page: &Page| {
         page.click("button", "Show details").await?;
         page.find("button", "Hide details").await?;
 
+        page.press_keys(Key::Escape + "").await?;
+        page.find("button", "Show details").await?;
+        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+
+        // The guide listens for Escape too, so try it with the focus there.
+        page.click("button", "Show details").await?;
+        page.wait_for_js("the focus in the sheet", IS_IN_SHEET, &[]).await?;
+        page.find("button", "Back").await?.focus().await?;
         page.press_keys(Key::Escape + "").await?;
         page.find("button", "Show details").await?;
         page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
