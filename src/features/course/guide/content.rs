@@ -117,7 +117,7 @@ mod tests {
     fn challenge_after(lesson: &str, solved: &[&str]) -> Option<&'static str> {
         let mut progress = Progress::default();
         for challenge in solved {
-            progress.built(&Slug::new(*challenge).unwrap(), 1, 0);
+            progress.built(&Slug::new(challenge).unwrap(), 1, 0);
         }
 
         let links = links_after(&Slug::new(lesson).unwrap(), &progress);
