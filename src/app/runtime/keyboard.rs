@@ -146,7 +146,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
         return;
     }
     // A sheet is in front of the lesson, so Escape closes the sheet first.
-    let is_closing_sheet = is_escape && has_open_sheet(session);
+    let is_closing_sheet = is_escape && has_open_sheet();
     if !is_closing_sheet && let Some(request) = guide_request(&event.key(), focus, session) {
         event.prevent_default();
         session.send(request);
@@ -170,13 +170,13 @@ fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequ
 }
 
 /// On narrow screens, the side panels open as sheets that cover the cluster.
-fn has_open_sheet(session: &Session) -> bool {
-    has_sheets() && dom::is_displayed(".sheet-button") && session.state().panels.sheet.is_some()
+fn has_open_sheet() -> bool {
+    has_sheets() && dom::is_displayed("[data-sheet] .sheet-button")
 }
 
 /// Handles the Escape key by leaving the text field or closing the topmost popup, sheet, or notice.
 fn on_escape(focus: Focus, session: &Session) {
-    let has_sheet = has_open_sheet(session);
+    let has_sheet = has_open_sheet();
     if focus == Focus::Text && !has_sheet {
         // Leave the text field, so that shortcuts work again.
         focus::set(".stage");

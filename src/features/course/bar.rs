@@ -5,7 +5,6 @@ use kvorum_server_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
 
-use crate::browser::dom;
 use crate::features::course::buttons::{exit_button, next_button};
 use crate::features::course::challenge::ChallengeBar;
 use crate::features::course::guide::GuideContent;
@@ -120,18 +119,12 @@ pub(super) fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<Keyboa
         let request = match event.key().as_str() {
             "ArrowRight" | "PageDown" => GuideRequest::Next,
             "ArrowLeft" | "PageUp" => GuideRequest::Back,
-            "Escape" if !has_something_to_close() => GuideRequest::Leave,
             _ => return,
         };
         event.prevent_default();
         event.stop_propagation();
         on_request.emit(request);
     })
-}
-
-/// Whether Escape has to close a popover, or a narrow screen's sheet, before it leaves the lesson.
-fn has_something_to_close() -> bool {
-    dom::exists(":popover-open") || dom::is_displayed("[data-sheet] .sheet-button")
 }
 
 fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> GuideParts {

@@ -151,13 +151,29 @@ async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
         page.find("button", "Show details").await?;
         page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
-        // The guide listens for Escape too, so try it with the focus there.
+        // The same goes when the focus is in the guide.
         page.click("button", "Show details").await?;
         page.wait_for_js("the focus in the sheet", IS_IN_SHEET, &[]).await?;
         page.find("button", "Back").await?.focus().await?;
         page.press_keys(Key::Escape + "").await?;
         page.find("button", "Show details").await?;
         page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+
+        page.press_keys(Key::Escape + "").await?;
+        Ok(page.wait_until_gone("region", "Guide").await?)
+    };
+    Window::SHORT_PHONE.open("?lesson=split-vote&step=2&mode=study", scenario).await
+}
+
+#[tokio::test]
+async fn escape_leaves_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcome {
+    const IS_PLAY_MODE: &str = "() => document.querySelector('.page').dataset.mode === 'play'";
+
+    let scenario = async |page: &Page| {
+        page.click("button", "Show details").await?;
+        page.find("button", "Hide details").await?;
+        page.press_keys("qq").await?;
+        page.wait_for_js("the mode without details", IS_PLAY_MODE, &[]).await?;
 
         page.press_keys(Key::Escape + "").await?;
         Ok(page.wait_until_gone("region", "Guide").await?)
