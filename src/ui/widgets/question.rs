@@ -3,10 +3,12 @@
 use kvorum_server_protocol::ClassQuestion;
 use yew::{Callback, Html, html};
 
+use crate::browser::viewport::has_sheets;
 use crate::ui::widgets::question_fit::QuestionFit;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
-/// A lesson's panel is laid out for this many answers, so that the cards don't move between steps.
+/// On a wide screen, a lesson's panel is laid out for this many answers, so that the cards don't
+/// move between steps.
 const MAX_USUAL_ANSWERS: usize = 4;
 
 /// Renders the answers to a class's question. They're bars once the host has revealed the tally.
@@ -48,7 +50,7 @@ pub(crate) fn answer_buttons(
     html! {
         <>
             { button_list(labels, is_pressed, on_answer) }
-            if labels.len() > MAX_USUAL_ANSWERS {
+            if labels.len() > MAX_USUAL_ANSWERS || has_sheets() {
                 <QuestionFit texts={labels.to_vec()} has_tally=false />
             }
         </>
