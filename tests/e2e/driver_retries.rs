@@ -25,6 +25,7 @@ async fn chromedriver_is_started_again_if_its_port_is_in_use() -> Outcome {
 
     let (_driver, port) = start_chromedriver(&mut command, folder.path()).await;
 
+    assert!(folder.path().join("tried").exists(), "the port in use was never tried");
     assert_ne!(port, taken_port);
     TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
     Ok(())

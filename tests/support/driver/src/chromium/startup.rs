@@ -13,6 +13,12 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const MAX_DRIVER_STARTS: usize = 10;
 
+/// What chromedriver's log says about an attempt to start it.
+enum DriverStart {
+    Listening(u16),
+    PortInUse,
+}
+
 /// Starts `command`, keeping its temporary files and its log in `folder`.
 pub(super) fn start_with_log(command: &mut Command, folder: &Path, log_name: &str) -> Process {
     process::start_logging_to(command.env("TMPDIR", folder), &folder.join(log_name))
@@ -26,16 +32,17 @@ pub async fn start_chromedriver(command: &mut Command, folder: &Path) -> (Proces
     const LOG_NAME: &str = "driver.log";
     let read_outcome = |log: &str| {
         if log.contains("port not available") {
-            return Some(None);
+            return Some(DriverStart::PortInUse);
         }
-        leading_port(log.split_once("successfully on port ")?.1).map(Some)
+        leading_port(log.split_once("successfully on port ")?.1).map(DriverStart::Listening)
     };
 
     command.arg("--port=0");
     for _ in 0..MAX_DRIVER_STARTS {
         let driver = start_with_log(command, folder, LOG_NAME);
-        if let Some(port) = wait_for_file(&folder.join(LOG_NAME), read_outcome).await {
-            return (driver, port);
+        match wait_for_file(&folder.join(LOG_NAME), read_outcome).await {
+            DriverStart::Listening(port) => return (driver, port),
+            DriverStart::PortInUse => {}
         }
     }
     panic!("chromedriver found no free port in {MAX_DRIVER_STARTS} attempts");
