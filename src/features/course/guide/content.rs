@@ -112,12 +112,23 @@ pub(crate) fn step_subject(content: Option<&GuideContent>) -> Subject {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_course::SolutionPoint;
+    use kvorum_determinism::digest::Digest;
+    use kvorum_determinism::time::Duration;
+    use kvorum_script::recording::RunPosition;
+
     use super::*;
 
     fn challenge_after(lesson: &str, solved: &[&str]) -> Option<&'static str> {
+        let solution = SolutionPoint {
+            position: RunPosition::default(),
+            actions: 1,
+            time: Duration::default(),
+            digest: Digest::default(),
+        };
         let mut progress = Progress::default();
         for challenge in solved {
-            progress.built(&Slug::new(challenge).unwrap(), 1, 0);
+            progress.solved(&Slug::new(challenge).unwrap(), solution, 0);
         }
 
         let links = links_after(&Slug::new(lesson).unwrap(), &progress);
