@@ -1,10 +1,11 @@
 //! Tests the proxy that carries the messages between etcd members.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_process::etcd::{Cluster, Options};
-use kvorum_process::live::LiveCluster;
+use kvorum_process::live::{LiveCluster, LiveScriptRunner};
 use tempfile::TempDir;
 
 use crate::support::{ClusterWithClient, count_in_trace, default_options, run};
@@ -63,19 +64,25 @@ async fn members_agree_and_keep_every_write_despite_dropped_and_delayed_messages
     let cluster = Cluster::start(options).await.unwrap();
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
 
+    // `run` prints the whole trace each time, which would stall the links until an election starts.
+    let console = LiveScriptRunner::new(cluster.clone(), Arc::new(|line| println!("  {line}")));
+    let drops_and_writes =
+        || (count_in_trace(&cluster, "\"dropped\""), count_in_trace(&cluster, "\"written\""));
+    let is_meaningful = |(dropped, written)| dropped > 10 && written > 100;
+
     // Each round starts two writes and injects a fault.
     for round in 0..500 {
         // A busy machine has fewer messages in flight to drop, so it may need extra rounds. We
-        // count the drops only occasionally, because serializing the trace stalls the links.
-        if round >= 100 && round % 50 == 0 && count_in_trace(&cluster, "\"dropped\"") > 10 {
+        // count only occasionally, because serializing the trace stalls the links too.
+        if round >= 100 && round % 50 == 0 && is_meaningful(drops_and_writes()) {
             break;
         }
 
         let writes =
             format!("set k{} {round} via n1 &\nset shared {round} via n1 &\nwait 30ms", round % 10);
-        run(&cluster, &writes).await.unwrap();
+        console.run(&writes).await.unwrap();
         // This fails if no matching message is in flight, which is fine.
-        let _ = run(&cluster, &random_fault(&mut rng)).await;
+        let _ = console.run(&random_fault(&mut rng)).await;
     }
 
     // After healing, every member has the same store, according to etcd's own hash.
@@ -95,8 +102,6 @@ async fn members_agree_and_keep_every_write_despite_dropped_and_delayed_messages
     assert_eq!(count("\"ended\""), 0, "a member crashed");
     assert_eq!(count("undecoded"), 0, "the proxy couldn't decode a message");
 
-    // Make sure that the run was a meaningful test.
-    let (dropped, written) = (count("\"dropped\""), count("\"written\""));
-    assert!(dropped > 10, "only {dropped} messages were dropped");
-    assert!(written > 100, "only {written} writes succeeded");
+    let counts = drops_and_writes();
+    assert!(is_meaningful(counts), "too few messages were dropped or writes succeeded: {counts:?}");
 }
