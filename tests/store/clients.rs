@@ -72,6 +72,19 @@ impl Language {
     }
 }
 
+/// Starts a program that the test talks to, and adds its error messages to the test's output.
+///
+/// The program mustn't inherit our stderr. Node.js makes a pipe non-blocking, and it stays that way
+/// if Node.js is killed, so a long report from any later test would be cut short.
+fn start_with_pipes(command: &mut Command) -> Process {
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut process = Process::start(command).unwrap();
+
+    let errors = BufReader::new(process.child_mut().stderr.take().unwrap()).lines();
+    thread::spawn(|| errors.map_while(Result::ok).for_each(|line| eprintln!("{line}")));
+    process
+}
+
 #[test]
 fn the_examples_in_the_guide_work() {
     for language in LANGUAGES {
@@ -245,9 +258,9 @@ impl Holder {
         fs::create_dir(&folder).unwrap();
         let mut command = language.install(&folder, &language.read("tests/store/holder"));
         command.arg(format!("http://{}", server.address)).arg(TOKEN);
-        command.arg(Self::TTL.as_secs().to_string()).stdin(Stdio::piped()).stdout(Stdio::piped());
+        command.arg(Self::TTL.as_secs().to_string());
 
-        let mut process = Process::start(&mut command).unwrap();
+        let mut process = start_with_pipes(&mut command);
         let output = BufReader::new(process.child_mut().stdout.take().unwrap()).lines();
         Self { process, output }
     }
@@ -338,8 +351,7 @@ fn start_contenders(server: &Server) -> Vec<Process> {
 
             let mut command = language.install(&folder, &source);
             command.arg(format!("http://{}", server.address)).arg(TOKEN);
-            command.stdin(Stdio::piped()).stdout(Stdio::piped());
-            contenders.push(Process::start(&mut command).unwrap());
+            contenders.push(start_with_pipes(&mut command));
         }
     }
     contenders
