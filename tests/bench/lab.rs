@@ -14,7 +14,7 @@ use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
-const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum");
+const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum-tested");
 
 /// Where to click the timeline, as fractions of its width. The whole width stands for 100 seconds.
 const REWIND_POSITIONS: [f64; 6] = [0.55, 0.35, 0.1, 0.48, 0.22, 0.58];

@@ -82,7 +82,7 @@ fn prepare_fresh_clone(folder: &Path, clone: &Path) -> io::Result<Command> {
     fs::create_dir_all(&cargo_home)?;
 
     let mut git = Command::new("git");
-    git.args(["clone", "--quiet", env!("CARGO_MANIFEST_DIR")]).arg(clone);
+    git.args(["clone", "--quiet", env!("REPOSITORY")]).arg(clone);
     assert!(git.status()?.success(), "git can't clone the repository");
 
     // Variables inherited from the outer Cargo and xtask would spare the fresh build some work.

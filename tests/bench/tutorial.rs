@@ -39,7 +39,7 @@ fn tutorial_command(subcommand: &str, folder: &Path) -> Command {
     let mut commands = TUTORIAL.lines().filter_map(|line| line.strip_prefix("    kvorum "));
     let arguments = commands.find(|arguments| arguments.starts_with(subcommand)).expect(subcommand);
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum-tested"));
     command.args(arguments.split_whitespace()).current_dir(folder);
     command
 }

@@ -110,7 +110,7 @@ async fn check_main_journey(page: &Page) -> Outcome {
 }
 
 async fn check_go_lab(page: &Page, engine: Engine) -> Outcome {
-    let (kvorum, copy) = (env!("CARGO_BIN_EXE_kvorum"), format!("{engine:?}"));
+    let (kvorum, copy) = (env!("CARGO_BIN_EXE_kvorum-tested"), format!("{engine:?}"));
     lab::check_run_and_search(page, &Lab::serve(kvorum, "fixed-leader", &copy, &[]).await).await
 }
 

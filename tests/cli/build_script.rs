@@ -60,7 +60,7 @@ fn the_app_build_inherits_the_users_own_variables() {
 /// as the binary, which would leave the binary without the app.
 #[test]
 fn crates_and_tools_do_not_depend_on_the_root_package() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = Path::new(env!("REPOSITORY"));
     let mut packages = test_support::folder::list_entries(root.join("crates"));
     packages.retain(|path| path.is_dir());
     for tool in ["tests/support/driver", "tests/support/similarity", "xtask"] {

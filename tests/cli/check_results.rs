@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status, write_file};
 
-const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const ROOT: &str = env!("REPOSITORY");
 
 #[test]
 fn a_run_reports_the_evidence_for_each_property() {

@@ -34,7 +34,7 @@ fn unescape_on_windows(dump: String) -> String {
 fn start_server(folder: &Path) -> (Server, String) {
     // The repository's `index.html` stands in for the app.
     let mut command = binary::command(&["--with-parent", "--no-open", "--port", "0"]);
-    command.args(["--page", env!("CARGO_MANIFEST_DIR"), "--data"]).arg(folder);
+    command.args(["--page", env!("REPOSITORY"), "--data"]).arg(folder);
 
     let mut server = Server::start(&mut command);
     let url = server.wait_for_line(|line| Some(line[line.find("http://")?..].to_owned()));
@@ -89,7 +89,7 @@ fn dumping_a_folder_of_unrelated_files_is_an_error() {
 
 #[test]
 fn dump_reads_a_saved_run_that_starts_from_a_base_state() {
-    let run = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/base.kvorum");
+    let run = concat!(env!("REPOSITORY"), "/tests/recorded/base.kvorum");
     assert_eq!(dump(run).as_deref(), Ok("{\"key\":\"city\",\"value\":\"Rome\"}\n"));
 }
 

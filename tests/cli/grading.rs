@@ -163,7 +163,7 @@ fn a_class_is_graded_with_a_reason_for_each_failed_submission() {
     assert_eq!(output.status.code(), Some(1), "some submissions fail");
     let table = String::from_utf8(output.stdout).expect("text");
     let lines: Vec<&str> = table.lines().map(str::trim_end).collect();
-    let golden = format!("{}/tests/recorded/graded-class.txt", env!("CARGO_MANIFEST_DIR"));
+    let golden = format!("{}/tests/recorded/graded-class.txt", env!("REPOSITORY"));
     expect_file![golden].assert_eq(&(lines.join("\n") + "\n"));
 
     // The JSON agrees with the table's total.
@@ -240,7 +240,7 @@ fn programs_are_rerun_and_copies_are_flagged_unless_they_match_the_reference() {
     let folder = write_submissions("programs", &links);
 
     let table = String::from_utf8(grade(&folder, &[]).stdout).expect("text");
-    let golden = format!("{}/tests/recorded/graded-programs.txt", env!("CARGO_MANIFEST_DIR"));
+    let golden = format!("{}/tests/recorded/graded-programs.txt", env!("REPOSITORY"));
     expect_file![golden].assert_eq(&table);
 
     // This assignment has only the first two exercises. Hedy did another, and Ada did just one.
@@ -331,7 +331,7 @@ fn replaying_a_submission_suggests_grading_it_instead() {
 
 #[test]
 fn submissions_from_a_0_3_0_prerelease_get_the_same_grades() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.3.0-pre");
+    let folder = Path::new(env!("REPOSITORY")).join("tests/recorded/0.3.0-pre");
     let output =
         binary::run_in(&folder, &["grade", "--csv", "answer-passed.txt", "answer-failed.txt"]);
     let table = String::from_utf8(output.stdout).expect("text");
@@ -344,7 +344,7 @@ fn submissions_from_a_0_3_0_prerelease_get_the_same_grades() {
 #[test]
 fn a_submission_from_version_0_5_0_gets_the_same_grade() {
     let output = binary::run_in(
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.5.0"),
+        Path::new(env!("REPOSITORY")).join("tests/recorded/0.5.0"),
         &["grade", "--json", "--assignment", "assignment.link.txt", "answer.txt"],
     );
     assert_eq!(output.status.code(), Some(1), "{output:?}");

@@ -10,7 +10,7 @@ use crate::folder::{Folder, assert_contains_all};
 use crate::scratch::{json_with_status, run_with_status};
 
 fn excerpt(name: &str) -> String {
-    format!("{}/tests/library/readers/samples/excerpts/{name}", env!("CARGO_MANIFEST_DIR"))
+    format!("{}/tests/library/readers/samples/excerpts/{name}", env!("REPOSITORY"))
 }
 
 #[test]

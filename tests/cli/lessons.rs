@@ -92,7 +92,7 @@ fn an_expectation_in_a_lesson_waits_until_it_holds() {
 
 #[test]
 fn a_lesson_edited_in_version_0_5_0_still_ends_at_the_same_time() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/0.5.0/edited-lesson.kvorum");
+    let file = concat!(env!("REPOSITORY"), "/tests/recorded/0.5.0/edited-lesson.kvorum");
 
     let report = json_with_status(&["run", file], 0);
 

@@ -1,9 +1,6 @@
 //! Tests the `kvorum` command by running it as a user would. These tests also cover scripts and
 //! homework grading.
 
-// `wasm-pack test` builds every test target for WebAssembly.
-#![cfg(any(unix, windows))]
-
 mod binary;
 mod build_script;
 mod check_results;

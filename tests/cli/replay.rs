@@ -144,7 +144,7 @@ fn text_without_checksum(text: &str) -> String {
 fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
     // Version 0.1.0 responded later to a request to remove a node.
     let run = concat!(
-        env!("CARGO_MANIFEST_DIR"),
+        env!("REPOSITORY"),
         "/tests/recorded/0.1.0/two-branches-that-differ.kvorum"
     );
     let warning = "replays the run differently starting at event";
@@ -165,8 +165,8 @@ fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
 }
 
 const LEADER_KILLED: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/leader_killed.trace");
-const TWO_LEADERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/two_leaders.trace");
+    concat!(env!("REPOSITORY"), "/tests/observed/leader_killed.trace");
+const TWO_LEADERS: &str = concat!(env!("REPOSITORY"), "/tests/observed/two_leaders.trace");
 
 #[test]
 fn a_trace_without_violations_passes_and_shows_the_final_state() {

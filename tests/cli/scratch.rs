@@ -12,7 +12,7 @@ use crate::binary;
 const FOLDER: &str = env!("CARGO_TARGET_TMPDIR");
 
 /// A folder for `--page`. The repository's `index.html` stands in for the app.
-pub(crate) const STUB_APP: &str = env!("CARGO_MANIFEST_DIR");
+pub(crate) const STUB_APP: &str = env!("REPOSITORY");
 
 /// Writes a file and returns its absolute path.
 pub(crate) fn write_file(name: &str, text: &str) -> String {

@@ -12,7 +12,7 @@ use thirtyfour::error::WebDriverResult;
 use crate::code::assert_fits_all_screens;
 use crate::looks::axe::Axe;
 
-const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum");
+const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum-tested");
 
 /// This is a single test because each build of the module takes seconds.
 #[tokio::test]

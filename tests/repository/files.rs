@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use test_support::folder::list_entries;
 
 pub(crate) fn path(file: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(file)
+    Path::new(env!("REPOSITORY")).join(file)
 }
 
 pub(crate) fn read(file: &str) -> String {

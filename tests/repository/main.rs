@@ -4,9 +4,6 @@
 //! To regenerate the manual's sections, run `UPDATE_EXPECT=1 cargo test --test repository`, and
 //! read the diff before you commit it.
 
-// `wasm-pack test` builds every test target for WebAssembly.
-#![cfg(any(unix, windows))]
-
 mod examples;
 mod files;
 mod generated;

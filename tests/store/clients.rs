@@ -50,7 +50,7 @@ const LANGUAGES: [Language; 2] = [
 impl Language {
     /// Reads a file from the repository, given its path without the extension.
     fn read(&self, path: &str) -> String {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(path).with_extension(self.extension);
+        let file = Path::new(env!("REPOSITORY")).join(path).with_extension(self.extension);
         fs::read_to_string(file).unwrap()
     }
 

@@ -41,7 +41,7 @@ pub(crate) const ETCD_API_HOST: &str = "127.1";
 
 /// The benchmarks set `KVORUM_PROGRAM` to select an optimized binary.
 pub(crate) fn kvorum_binary() -> String {
-    env::var("KVORUM_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_kvorum").into())
+    env::var("KVORUM_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_kvorum-tested").into())
 }
 
 /// Creates a folder with a minimal app and a `token` file. The file has a byte order mark and a

@@ -240,7 +240,7 @@ fn measure_with_wrk(backend: Backend, url: &str, prefix: &str) {
     let keys = size();
     let mut wrk = Command::new("wrk");
     wrk.args(["-t1", "-c20", "--latency", "--timeout", "30s", "-s"]);
-    wrk.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/bench/store_speed/writes.lua"));
+    wrk.arg(concat!(env!("REPOSITORY"), "/tests/bench/store_speed/writes.lua"));
     wrk.arg(format!("-d{}s", (keys / 5_000).max(1)));
     if backend == Backend::BuiltIn {
         wrk.arg("-H").arg(format!("Authorization: Bearer {TOKEN}"));

@@ -66,7 +66,7 @@ fn grade_results(answers: &[&str], limits: &[(&str, &str)]) -> Vec<String> {
 
 #[test]
 fn a_submission_that_hits_an_engine_limit_does_not_affect_the_others() {
-    let class = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/hostile/class");
+    let class = concat!(env!("REPOSITORY"), "/tests/cli/hostile/class");
 
     // Max's program builds arrays or strings that are too long. The other two are correct.
     let [ada, max, zoe] = &grade_results(&[class], &[])[..] else { panic!("three answers") };

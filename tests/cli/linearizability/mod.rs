@@ -4,10 +4,10 @@ use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status};
 
 const CORRECT_RAFT: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/crates/js/tests/programs/raft/data/read-index.js");
+    concat!(env!("REPOSITORY"), "/crates/js/tests/programs/raft/data/read-index.js");
 
 fn fixture(name: &str) -> String {
-    format!("{}/tests/cli/linearizability/{name}", env!("CARGO_MANIFEST_DIR"))
+    format!("{}/tests/cli/linearizability/{name}", env!("REPOSITORY"))
 }
 
 #[test]

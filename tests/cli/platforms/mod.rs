@@ -17,7 +17,7 @@ use crate::binary;
 
 /// Runs `kvorum grade` in `downloads`, and returns its exit status, stdout, and stderr.
 fn grade(arguments: &[&str]) -> (Option<i32>, String, String) {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/downloads");
+    let folder = concat!(env!("REPOSITORY"), "/tests/cli/platforms/downloads");
     grade_in(Path::new(folder), arguments)
 }
 

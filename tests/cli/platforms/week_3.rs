@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{grade_in, without_bom};
 
-const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/week-3");
+const FOLDER: &str = concat!(env!("REPOSITORY"), "/tests/cli/platforms/week-3");
 
 struct Report {
     status: Option<i32>,
@@ -237,7 +237,7 @@ fn gradescope_trusts_only_its_own_metadata() {
 
 #[test]
 fn submissions_from_release_0_6_0_keep_their_grades() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.6.0");
+    let folder = Path::new(env!("REPOSITORY")).join("tests/recorded/0.6.0");
     let recorded = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
     let regrade = |options: &str| {
         let files = "--assignment assignment.link.txt answers-zoe.txt answer-sam.txt";

@@ -10,7 +10,7 @@ use expect_test::expect;
 
 use super::grade_in;
 
-const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/week-5");
+const FOLDER: &str = concat!(env!("REPOSITORY"), "/tests/cli/platforms/week-5");
 
 const CANVAS_UPLOAD: &str = "\u{feff}\
 Student,ID,SIS User ID,SIS Login ID,Section,Week 5: terms & logs (77)

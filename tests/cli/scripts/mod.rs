@@ -11,7 +11,7 @@ use kvorum_script::Runner;
 use test_support::folder::list_entries;
 
 fn repository_path(relative: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(relative)
+    Path::new(env!("REPOSITORY")).join(relative)
 }
 
 /// Lists a folder, and fails if anything in it lacks `extension`, since no test would pick that up.

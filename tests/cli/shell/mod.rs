@@ -26,7 +26,7 @@ const SUBMISSIONS: (&str, &str) =
 /// Starts a store with its data in the subfolder `store`, and returns it with its address.
 fn start_store(folder: &Folder) -> (Server, String) {
     let mut command = folder.command("--data store --port 0 --no-open --with-parent --page");
-    let mut server = Server::start(command.arg(env!("CARGO_MANIFEST_DIR")));
+    let mut server = Server::start(command.arg(env!("REPOSITORY")));
     let port = server.wait_for_line(|line| Some(line.split_once("localhost:")?.1.to_owned()));
     (server, format!("127.0.0.1:{port}"))
 }

@@ -20,7 +20,7 @@ mod verdicts;
 
 use crate::folder::{Folder, assert_contains_all, assert_status};
 
-const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const ROOT: &str = env!("REPOSITORY");
 const RAFT: &str = include_str!("../../../content/programs/raft.js");
 
 /// Returns `raft.js` with a bug that lets a node vote twice in one term.

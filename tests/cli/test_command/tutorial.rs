@@ -19,7 +19,7 @@ fn assert_section_matches(folder: &Folder, title: &str, status: i32) {
     let (_, section) = TUTORIAL.split_once(title).expect(title);
     let command = section.lines().find_map(|line| line.strip_prefix("    kvorum "));
     let output = folder.stdout(command.expect("a command"), status);
-    let output = output.replace(env!("CARGO_BIN_EXE_kvorum"), "kvorum");
+    let output = output.replace(env!("CARGO_BIN_EXE_kvorum-tested"), "kvorum");
 
     let mut printed = output.lines();
     for line in code_block(section, "text").filter(|line| *line != "…") {

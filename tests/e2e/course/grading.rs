@@ -137,7 +137,7 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
             row.cells[0].innerText.includes(\"can't be read\")
         ])";
 
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/platforms/downloads");
+    let folder = Path::new(env!("REPOSITORY")).join("tests/cli/platforms/downloads");
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             for (index, names) in DOWNLOADS.into_iter().enumerate() {

@@ -10,7 +10,7 @@ use crate::looks::axe::Axe;
 /// Starts three nodes of a program. Returns the address of their page.
 async fn start_nodes(program: &[&str], latency: &str) -> (KvorumServer, String) {
     let mut command = binary::command(&["nodes"]);
-    command.current_dir(env!("CARGO_MANIFEST_DIR")).args(program);
+    command.current_dir(env!("REPOSITORY")).args(program);
     command.args(["--nodes", "3", "--latency", latency]);
     let (server, address) = binary::serve(&mut command).await;
     (server, format!("{}/?mode=study", address.trim_end_matches('/')))

@@ -21,7 +21,7 @@ const WAITING: &str =
 
 /// Starts a worker, which prints to the file `name` in `folder`.
 fn start_worker(name: &str, address: &str, folder: &Path) -> Process {
-    let worker = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/worker.py");
+    let worker = Path::new(env!("REPOSITORY")).join("examples/worker.py");
     let output = File::create(folder.join(name)).expect("a file for the output");
 
     let mut command = Command::new("python3");

@@ -196,7 +196,7 @@ fn baseline_names() -> BTreeSet<String> {
 }
 
 fn baseline_folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/pictures")
+    Path::new(env!("REPOSITORY")).join("tests/data/pictures")
 }
 
 /// Sets the page in the test's own fonts, without hinting, and hides the blinking caret.

@@ -30,7 +30,7 @@ const EXIT_STATUS_HELP: &str = "Exit status: 0 on success, 1 if a script, run, o
 #[command(help_template = help::template(
     &Command::augment_subcommands(clap::Command::new("kvorum"))
 ))]
-#[command(name = "kvorum", version, args_conflicts_with_subcommands = true)]
+#[command(name = "kvorum", bin_name = "kvorum", version, args_conflicts_with_subcommands = true)]
 #[command(after_help = format!("Examples:
   kvorum
   kvorum --port 9000 --no-open
