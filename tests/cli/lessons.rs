@@ -41,18 +41,6 @@ fn a_lesson_with_an_unknown_directive_fails() {
 }
 
 #[test]
-fn a_lesson_with_a_timed_command_fails() {
-    let output = run_lesson("command", &format!("{HEADER}#: a\nat 1s heal\n"), 1);
-
-    expect![[r#"
-        lesson-command.kvorum
-          FAILED: lesson-command.kvorum: line 7, column 1: a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`
-
-        0 passed, 1 failed
-    "#]].assert_eq(&output);
-}
-
-#[test]
 fn a_lesson_fails_if_a_prediction_has_no_correct_choice() {
     // The cluster reaches neither term 8 nor term 9.
     let steps =

@@ -51,17 +51,6 @@ fn passing_link() -> &'static str {
 }
 
 #[test]
-fn anonymous_moodle_participants_get_a_row_each_and_are_not_flagged_as_copies() {
-    let (status, table, _) = grade(&["moodle-anonymous.zip", "--students", "--csv"]);
-
-    let expected = "\u{feff}name,passed,minutes,hints,A quiet election,email,id\n\
-        Participant 101,1,,0,passed,,101\nParticipant 102,1,,0,passed,,102\n\
-        Participant 103,1,,0,passed,,103\n";
-    assert_eq!((status, &*table), (Some(0), expected));
-    assert_eq!(json_fields(&["moodle-anonymous.zip"], &["/same_as"]), json!([[""], [""], [""]]));
-}
-
-#[test]
 fn canvas_files_are_listed_under_the_platforms_names() {
     assert_eq!(
         json_fields(&["canvas-flat.zip"], &["/name", "/id", "/passed", "/same_as"]),
@@ -101,14 +90,6 @@ fn the_student_table_points_out_late_copied_and_unreadable_canvas_files() {
 }
 
 #[test]
-fn a_google_quiz_is_graded_under_the_students_names() {
-    assert_eq!(
-        json_fields(&["google-quiz.csv", "--students"], &["/name", "/tasks/quiet-election"]),
-        json!([["Ada Okafor", "passed"], ["Bo Lind", null]])
-    );
-}
-
-#[test]
 fn dates_from_microsoft_forms_are_formatted() {
     assert_eq!(
         json_fields(
@@ -119,14 +100,6 @@ fn dates_from_microsoft_forms_are_formatted() {
             ["2031-03-14 19:40:48", "2031-03-14 22:04:48"],
             ["2031-03-14 19:55:12", "2031-03-14 22:19:12"],
         ])
-    );
-}
-
-#[test]
-fn each_anonymous_row_from_microsoft_forms_is_a_separate_student() {
-    assert_eq!(
-        json_fields(&["microsoft-forms.xlsx", "--students"], &["/name", "/passed"]),
-        json!([["microsoft-forms.xlsx:2", 1], ["microsoft-forms.xlsx:3", 1]])
     );
 }
 

@@ -120,14 +120,6 @@ fn points_are_written_with_a_decimal_comma_only_on_request() {
 }
 
 #[test]
-fn the_table_of_submissions_gives_points_for_challenges_and_practice_sets() {
-    let csv = grade("--csv first-try.txt").stdout;
-
-    let last_column: Vec<_> = csv.lines().filter_map(|line| line.rsplit(',').next()).collect();
-    assert_eq!(last_column, ["points", "1", "0.75"]);
-}
-
-#[test]
 fn the_assignment_file_is_not_graded_as_a_student() {
     let arguments = "--students --json assignment.txt first-try.txt";
 

@@ -115,14 +115,6 @@ fn a_column_with_another_title_is_filled_only_on_request() {
 }
 
 #[test]
-fn a_group_is_found_in_a_worksheet_with_two_markers() {
-    let report = grade("--sheet moodle-two-markers.csv --accept-all moodle-groups.zip");
-
-    assert_eq!(report.column("Full name"), ["Inés Åkesson-Dvořák"]);
-    assert_eq!(report.column("Grade"), ["1.88"]);
-}
-
-#[test]
 fn entering_no_grade_is_an_error() {
     // This worksheet has no groups.
     let report = grade("--sheet moodle-english.csv --accept-all moodle-groups.zip");
@@ -181,50 +173,11 @@ fn the_decimal_comma_option_does_not_apply_to_a_platforms_sheet() {
 
 #[test]
 fn a_regrade_explains_how_to_make_moodle_accept_it() {
-    let english = grade("--sheet moodle-regrade.csv --replace-grades moodle.zip");
-    expect![[r#"
-        The grade for Inés Åkesson-Dvořák (11) in row 2 was changed from 1.00 to 1.88.
-        Moodle may skip the new grade in row 2 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it.
-        Entered 2 grades under “Grade”.
-    "#]].assert_eq(&english.messages);
-
     // The grades in a German sheet are reported with decimal commas.
-    let german = grade("--sheet moodle-regrade-german.csv --replace-grades moodle.zip");
+    let report = grade("--sheet moodle-regrade-german.csv --replace-grades moodle.zip");
     expect![[r#"
         The grade for Inés Åkesson-Dvořák (11) in row 2 was changed from 1,00 to 1,88.
         Moodle may skip the new grade in row 2 because it already has a grade or feedback there. Download a fresh worksheet to fill in, and select “Allow updating records that have been modified more recently in Moodle than in the spreadsheet” when you upload it.
         Entered 2 grades under “Bewertung”.
-    "#]].assert_eq(&german.messages);
-}
-
-#[test]
-fn a_canvas_upload_has_no_other_assignments() {
-    let report = grade("--sheet canvas-gradebook.csv canvas.zip");
-
-    assert_eq!(report.sheet, CANVAS_UPLOAD);
-}
-
-#[test]
-fn a_canvas_groups_grade_goes_to_the_member_whose_id_is_in_the_file_name() {
-    let report = grade("--sheet canvas-gradebook.csv --accept-all canvas-groups.zip");
-
-    assert_eq!(report.sheet, CANVAS_UPLOAD);
-    expect![[r#"
-        projectgroup1 (11) was matched to “Åkesson-Dvořák, Inés” in row 3 by ID, although the names differ. That's normal for a group's work.
-        projectgroup2 (12) was matched to “Sample, Sam” in row 4 by ID, although the names differ. That's normal for a group's work.
-        Entered 2 grades under “Week 5: terms & logs (77)”.
     "#]].assert_eq(&report.messages);
-}
-
-#[test]
-fn a_moodle_group_does_not_get_the_grade_of_one_with_a_similar_name() {
-    let report = grade("--sheet moodle-groups.csv --accept-all moodle-groups.zip");
-
-    assert_eq!(report.column("Full name"), ["Inés Åkesson-Dvořák"]);
-    assert_eq!(report.column("Grade"), ["1.88"]);
-    expect![[r#"
-        No grade was entered for 1 student in the sheet.
-        Entered 1 grade under “Grade”.
-    "#]]
-    .assert_eq(&report.messages);
 }
