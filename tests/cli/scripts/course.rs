@@ -17,14 +17,11 @@ fn every_lesson_and_challenge_file_is_in_the_catalog() {
     }
 }
 
+/// The tests in `suites::lessons` run each lesson as a script.
 #[test]
-fn every_lesson_and_challenge_passes_as_a_script() {
-    kvorum_sim::program::install(&kvorum_js::JavaScript);
-
-    for folder in ["content/lessons", "content/challenges"] {
-        for file in list_scripts(folder) {
-            run_passing_script(&file);
-        }
+fn every_challenge_passes_as_a_script() {
+    for file in list_scripts("content/challenges") {
+        run_passing_script(&file);
     }
 }
 

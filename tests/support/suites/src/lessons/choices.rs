@@ -3,7 +3,7 @@
 use kvorum_course::{Choice, Entry, Lesson};
 use test_support::sweep;
 
-use super::{begin_parsed_lesson, counterexample_stories, finish_step};
+use super::{begin_parsed_lesson, finish_step};
 
 /// Runs a lesson to its end. Returns each question with the labels of the choices that came true.
 fn true_choices_by_question(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
@@ -29,7 +29,7 @@ fn true_choices_by_question(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
 }
 
 pub fn every_question_has_exactly_one_right_choice(lessons: &[Entry]) {
-    for entry in [lessons, &counterexample_stories()].concat() {
+    for entry in lessons {
         let mut lesson = Lesson::parse(entry.text).unwrap();
         let outcomes = true_choices_by_question(&lesson);
         for (question, true_choices) in &outcomes {

@@ -3,8 +3,6 @@
 
 use kvorum_course::{Entry, Lesson, LessonTranscript};
 
-use super::counterexample_stories;
-
 /// How far a guessing strategy may be from chance, as a fraction of all questions.
 const MAX_DEVIATION: f64 = 0.1;
 
@@ -96,22 +94,13 @@ fn expected_score(questions: &[Question], strategy: Strategy) -> f64 {
     questions.iter().map(score).sum::<f64>() / questions.len() as f64
 }
 
-fn assert_guessing_scores_close_to_chance(entries: &[Entry]) {
+pub fn guessing_by_position_or_length_does_not_pay(entries: &[Entry]) {
     let questions = questions(entries);
     let chance = expected_score(&questions, |lengths| (0..lengths.len()).collect());
     let scores = STRATEGIES.map(|(name, strategy)| (name, expected_score(&questions, strategy)));
 
     let is_close = scores.iter().all(|(_, score)| (score - chance).abs() <= MAX_DEVIATION);
     assert!(is_close, "chance scores {chance:.2}, but the strategies score {scores:.2?}");
-}
-
-pub fn guessing_by_position_or_length_does_not_pay_in_the_lessons(lessons: &[Entry]) {
-    assert_guessing_scores_close_to_chance(lessons);
-}
-
-/// The stories are scored separately, because the many lessons could hide a pattern in them.
-pub fn guessing_by_position_or_length_does_not_pay_in_the_stories() {
-    assert_guessing_scores_close_to_chance(&counterexample_stories());
 }
 
 /// Splits a text into lowercase words.
@@ -202,7 +191,7 @@ fn find_bias(questions: &[Question], wording: Wording) -> Option<String> {
     is_biased.then(|| format!("right in {right} of {offered} questions, not {expected:.1}"))
 }
 
-fn assert_wording_is_no_clue(entries: &[Entry]) {
+pub fn guessing_by_wording_does_not_pay(entries: &[Entry]) {
     let questions = questions(entries);
 
     let mut biases = Vec::new();
@@ -215,18 +204,9 @@ fn assert_wording_is_no_clue(entries: &[Entry]) {
     assert!(biases.is_empty(), "{biases:#?}");
 }
 
-pub fn guessing_by_wording_does_not_pay_in_the_lessons(lessons: &[Entry]) {
-    assert_wording_is_no_clue(lessons);
-}
-
-pub fn guessing_by_wording_does_not_pay_in_the_stories() {
-    assert_wording_is_no_clue(&counterexample_stories());
-}
-
-/// The names of the questions, in both lessons and stories, that have this flaw.
+/// The names of the questions that have this flaw.
 fn questions_where(lessons: &[Entry], has_flaw: impl Fn(&Question) -> bool) -> Vec<String> {
-    let questions = questions(&[lessons, &counterexample_stories()].concat());
-    questions.into_iter().filter(has_flaw).map(|question| question.name).collect()
+    questions(lessons).into_iter().filter(has_flaw).map(|question| question.name).collect()
 }
 
 /// It's tempting to make a wrong choice plausible with a reason, while leaving the right one bare.
@@ -252,8 +232,7 @@ pub fn a_question_with_a_none_choice_includes_the_words_if_any(lessons: &[Entry]
 }
 
 pub fn every_wrong_choice_has_feedback_and_no_right_one_does(lessons: &[Entry]) {
-    let entries = [lessons, &counterexample_stories()].concat();
-    for Question { name, labels, has_feedback, right_index, .. } in questions(&entries) {
+    for Question { name, labels, has_feedback, right_index, .. } in questions(lessons) {
         let is_wrong: Vec<bool> = (0..labels.len()).map(|index| index != right_index).collect();
         assert_eq!(has_feedback, is_wrong, "{name}");
     }

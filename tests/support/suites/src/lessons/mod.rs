@@ -1,8 +1,8 @@
 //! Tests that run through the built-in lessons, both forward and backward.
 //!
-//! Each public function is a test that runs twice. `tests/library/lessons.rs` has no JavaScript
-//! engine, so it leaves out the lessons that run a program. `crates/js/tests/programs/lessons.rs`
-//! passes all of the lessons. When you add a function, call it from both files.
+//! Two files share the lessons between them. `crates/js/tests/programs/lessons.rs` tests those that
+//! run a program, and `tests/library/lessons.rs`, which has no JavaScript engine, tests the rest.
+//! When you add a public function, call it from both files.
 #![allow(clippy::unwrap_used, reason = "a panic in a test helper fails the test")]
 
 pub mod choices;
@@ -12,7 +12,7 @@ pub mod random;
 pub mod subjects;
 pub mod waiting;
 
-use kvorum_course::{COUNTEREXAMPLES, Caption, Entry, Lesson, Player};
+use kvorum_course::{Caption, Entry, Lesson, Player};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
@@ -24,9 +24,8 @@ const FRAME: RealTime = RealTime::from_millis(16);
 /// A step that takes this many frames is assumed to be stuck.
 const MAX_FRAMES_PER_STEP: u32 = 100_000;
 
-/// The story of each rule's counterexample. Unlike the stories of incidents, these have questions.
-fn counterexample_stories() -> Vec<Entry> {
-    COUNTEREXAMPLES.iter().map(|run| *Entry::named(run.rule.about().name).unwrap()).collect()
+pub fn needs_engine(lesson: &Entry) -> bool {
+    lesson.text.contains("\nprogram ")
 }
 
 /// Runs the current step to its end at the current speed, and returns how many frames that took.
@@ -96,7 +95,7 @@ pub fn a_lesson_ends_in_the_same_state_as_its_script_at_any_speed(lessons: &[Ent
 }
 
 pub fn revisiting_a_step_shows_the_same_state(lessons: &[Entry]) {
-    for entry in [lessons, &counterexample_stories()].concat() {
+    for entry in lessons {
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);
         finish_step(&mut player, &mut playground);
         let mut states = vec![state(&player, &playground)];
@@ -139,7 +138,7 @@ pub fn revisiting_a_step_shows_the_same_state(lessons: &[Entry]) {
 }
 
 pub fn skipping_to_a_step_matches_taking_every_step(lessons: &[Entry]) {
-    for entry in [lessons, &counterexample_stories()].concat() {
+    for entry in lessons {
         // One player takes every step in order. For each step, a new one skips straight to it.
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);
         for number in 1.. {

@@ -22,12 +22,11 @@ use kvorum_playground::{
 use kvorum_script::{Command, Condition, Question, Wait, parse_command};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
-use test_support::sweep;
 
-/// Seeds that every sweep includes. They check that returning to a position from another run leaves
-/// the current run intact, and that time never advances past a recorded action without applying it.
-/// Seed 33 checks the latter while two branches are being compared.
-const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
+/// Seeds for the lessons that need no engine. They check that returning to a position from another
+/// run leaves the current run intact, and that time never advances past a recorded action without
+/// applying it. Seed 33 checks the latter while two branches are being compared.
+pub const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
 
 /// How many random things each user does.
 const TURNS_PER_USER: u64 = 60;
@@ -118,10 +117,13 @@ struct RandomUser {
     player: Option<Player>,
 }
 
-pub fn whatever_a_user_does_the_run_matches_its_recording(lessons: &[Entry]) {
+pub fn whatever_a_user_does_the_run_matches_its_recording(
+    lessons: &[Entry],
+    default_seeds: impl Iterator<Item = u64>,
+) {
     let seeds: Vec<u64> = match seeds_from_environment() {
         Some(seeds) => seeds.collect(),
-        None => REGRESSION_SEEDS.into_iter().chain(0..sweep::size(8, 64)).collect(),
+        None => default_seeds.collect(),
     };
 
     for seed in seeds {
