@@ -20,11 +20,11 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - uses: Swatinem/rust-cache@v2
@@ -32,7 +32,7 @@ jobs:
           shared-key: page
           cache-directories: ~/.cache/kvorum/tools
       - run: cargo xtask build
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: page
           path: dist
@@ -52,7 +52,7 @@ jobs:
     env:
       ARCHIVE_TARGET: ${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.100 --profile minimal --no-self-update && rustup default 1.100
@@ -62,7 +62,7 @@ jobs:
       # wasmtime compiles a little C.
       - if: matrix.target == 'x86_64-unknown-linux-musl'
         run: sudo apt-get update && sudo apt-get install --yes musl-tools
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: page
           path: dist
@@ -75,14 +75,14 @@ jobs:
           PATH=$(echo "$folder"/kvorum-*):$PATH
           kvorum run tests/data/scripts/figure-8.kvorum
           kvorum swarm --program content/programs/raft.js --seeds 0..4
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: archive-${{ matrix.target }}
           path: target/release-archives/*-${{ matrix.target }}.*
           if-no-files-found: error
       # Every job packs the same page: one copy is enough.
       - if: matrix.target == 'x86_64-unknown-linux-musl'
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: archive-page
           path: |
@@ -97,10 +97,10 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: archive-*
           merge-multiple: true
