@@ -3,21 +3,28 @@
 //! The browser is simulated, so these tests run natively and control the order in which responses
 //! arrive.
 
+mod autosave;
 mod blackboard;
 mod class;
 mod editor;
 mod etcd;
+mod hosted_challenge;
 mod http_clients;
 mod idle;
 mod lecture;
+mod lesson_urls;
 mod lessons;
 mod live_run;
 mod local_storage;
+mod log_files;
+mod log_table_visibility;
 mod panels;
 mod practice;
 mod quiz;
 mod real_clients;
 mod run_history;
+mod saved_practice;
+mod second_download;
 mod server;
 mod store;
 mod store_changes;
