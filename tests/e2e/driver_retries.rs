@@ -6,6 +6,7 @@ use serde_json::json;
 
 #[cfg(unix)]
 #[tokio::test]
+#[ignore = "thorough"]
 async fn chromedriver_is_started_again_if_its_port_is_in_use() -> Outcome {
     use std::net::{Ipv4Addr, TcpListener, TcpStream};
     use std::process::Command;
@@ -32,6 +33,7 @@ async fn chromedriver_is_started_again_if_its_port_is_in_use() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_wait_retries_a_condition_that_throws() -> Outcome {
     /// Throws the first two times, like a script that reads the body of a frame that's still
     /// loading.
@@ -60,6 +62,7 @@ async fn a_wait_retries_a_condition_that_throws() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_click_hits_only_its_target_even_if_the_target_moves() -> Outcome {
     /// Adds the button *Wanted*. When it first gets the event named in `arguments[0]`, another
     /// button takes its place.

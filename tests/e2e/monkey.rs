@@ -6,6 +6,7 @@ use driver::monkey::{output_path, run_monkey};
 use test_support::sweep;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn random_input_causes_no_errors() -> Outcome {
     let limit = SessionLimit::Steps(sweep::size(50, 150));
     for seed in 1..=sweep::size(1, 3) {

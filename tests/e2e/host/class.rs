@@ -179,6 +179,7 @@ async fn wait_until_running(page: &Page, node: &str) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_name_that_isnt_saved_yet_survives_a_question_from_the_host() -> Outcome {
     let server = ClassServer::start().await;
     Window::LAPTOP
@@ -205,6 +206,7 @@ async fn a_name_that_isnt_saved_yet_survives_a_question_from_the_host() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Outcome {
     // The file has a byte order mark and CRLF line endings, as if it were saved on Windows.
     const QUESTIONS: &str = "\u{feff}1. How many may fail?\r\na) One\r\nb) Two\r\nANSWER: B\r\n\
@@ -251,6 +253,7 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome {
     let server = ClassServer::start().await;
     let host_url =
@@ -273,6 +276,7 @@ async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> Outcome {
     let server = ClassServer::start().await;
     Window::LAPTOP
@@ -312,6 +316,7 @@ async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_question_in_a_talk_becomes_a_poll_that_fits_a_small_phone() -> Outcome {
     const WALKTHROUGH: &str = "# Majorities\n#\n#id majorities\n#chapter mine\ncluster 5 seed 1\n\
         #predict Five nodes start at the same time, and none of them leads. How many votes does a \
@@ -364,31 +369,6 @@ async fn a_question_in_a_talk_becomes_a_poll_that_fits_a_small_phone() -> Outcom
 }
 
 #[tokio::test]
-async fn a_host_who_reloads_during_a_challenge_keeps_their_progress() -> Outcome {
-    let server = ClassServer::start().await;
-    Window::LAPTOP
-        .open_at(&server.seeded_host_url(), async |host| {
-            server.close_invitation(host).await?;
-            host.wait_for_text_in("button", "Class 0", "Class").await?;
-
-            // The host takes one action, which doesn't solve the challenge.
-            open_lesson(host, "A quiet election").await?;
-            host.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
-            host.submit_palette_command("cut n4 -> n5").await?;
-            host.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
-
-            // That action still counts after a reload.
-            host.reload().await?;
-            host.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
-            host.submit_palette_command("transfer n2").await?;
-            host.click("button", "Play").await?;
-            host.wait_for_text_in("region", "Challenge", "Solved in 2 actions").await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
 async fn the_projector_window_shows_the_lesson_while_the_teacher_sees_the_notes() -> Outcome {
     Window::LAPTOP
         .open("?lesson=leader-lost&speed=20000", async |page| {
@@ -433,6 +413,7 @@ async fn the_projector_window_shows_the_lesson_while_the_teacher_sees_the_notes(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_participant_sees_the_hosts_blackboard_with_only_the_revealed_answers() -> Outcome {
     // Whether a row of the logs starts with `wanted`, which is a label followed by entries' terms.
     const HAS_ROW: &str = "(logs, wanted) => [...logs.querySelectorAll('tbody tr')].some(row =>

@@ -176,6 +176,7 @@ async fn solve_as_student(address: &str) -> Outcome<String> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_exported_file_opens_its_run_blackboard_or_talk_and_omits_private_notes() -> Outcome {
     let run =
         export_as_html("city.kvorum", "cluster 3 seed 1\nwait leader\nset city Oslo\nkill n3\n");
@@ -218,6 +219,7 @@ async fn an_exported_file_opens_its_run_blackboard_or_talk_and_omits_private_not
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn shared_links_warn_that_they_are_local_until_a_public_url_is_set() -> Outcome {
     const WARNING: &str = "This link works only on this computer.";
     const PUBLIC_URL: &str = "https://example.org/k/";
@@ -262,6 +264,7 @@ async fn shared_links_warn_that_they_are_local_until_a_public_url_is_set() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_standalone_file_explains_blocked_storage_damage_and_disabled_scripts() -> Outcome {
     const NO_STORAGE: &str =
         "Object.defineProperty(window, 'localStorage', { get() { throw new Error('denied') } })";

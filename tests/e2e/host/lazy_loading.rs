@@ -83,6 +83,7 @@ impl Trigger {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn each_lazy_feature_shows_a_placeholder_until_it_has_loaded() -> Outcome {
     let site = Site::start_holding_files("kvorum-later", HoldMode::Delay).await;
     Window::LAPTOP
@@ -108,6 +109,7 @@ async fn each_lazy_feature_shows_a_placeholder_until_it_has_loaded() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_url_that_needs_the_second_download_shows_the_loading_screen_until_it_arrives() -> Outcome
 {
     let site = Site::start_holding_files("kvorum-later", HoldMode::Delay).await;
@@ -131,6 +133,7 @@ async fn a_url_that_needs_the_second_download_shows_the_loading_screen_until_it_
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_failed_second_download_can_be_retried_while_the_cluster_keeps_running() -> Outcome {
     let site = Site::start_holding_files("kvorum-later", HoldMode::NotFound).await;
     Window::LAPTOP
@@ -161,6 +164,7 @@ async fn a_failed_second_download_can_be_retried_while_the_cluster_keeps_running
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_initial_styles_apply_until_every_lazy_style_sheet_has_loaded() -> Outcome {
     let complete_site = Site::start().await;
     Window::LAPTOP
@@ -199,12 +203,12 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
     Window::LAPTOP
         .open_at(&site.blank_page_url(), async |page| {
             open_as_first_visit(page, &site).await?;
-            page.wait_for_text("Part of the app failed to load.").await?;
+            page.fast_forward(page.wait_for_text("Part of the app failed to load.")).await?;
 
             // Kill the leader, and then step forward, step back, toggle playback, and heal.
             let leader = page.wait_for_leader_except(&[]).await?;
             page.click_node_button(leader, "Kill").await?;
-            page.wait_for_leader_except(&[leader]).await?;
+            page.fast_forward(page.wait_for_leader_except(&[leader])).await?;
             for key in [".", ",", " ", "h"] {
                 page.press_keys(key).await?;
             }
@@ -225,6 +229,10 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
                 .filter(it => it.initiatorType === 'xmlhttprequest').length";
             assert_eq!(page.run_js(count_blocking_requests).await?, 0);
             page.wait_until_gone("alert", "Kvorum has stopped").await?;
+
+            // Leaving the page doesn't need the module either, although nothing can be saved.
+            page.reload().await?;
+            page.wait_for_text("Your changes from before the reload weren't saved").await?;
             Ok(())
         })
         .await
@@ -268,29 +276,7 @@ async fn actions_before_the_second_download_are_applied_in_order_and_saved() -> 
 }
 
 #[tokio::test]
-async fn reloading_before_the_second_download_warns_that_actions_were_not_saved() -> Outcome {
-    const NOT_SAVED_NOTICE: &str = "Your changes from before the reload weren't saved";
-    let site = Site::start_holding_files("kvorum-later", HoldMode::NotFound).await;
-    Window::LAPTOP
-        .open_at(&site.blank_page_url(), async |page| {
-            open_as_first_visit(page, &site).await?;
-            let leader = page.fast_forward(page.wait_for_leader_except(&[])).await?;
-            page.click_node_button(leader, "Kill").await?;
-
-            page.reload().await?;
-            page.wait_for_text(NOT_SAVED_NOTICE).await?;
-
-            // Without an action, there is no notice.
-            page.reload().await?;
-            wait_for_time_to_advance(page).await?;
-            let text = page.run_js("return document.body.textContent").await?;
-            assert!(!text.to_string().contains(NOT_SAVED_NOTICE));
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn text_typed_before_search_has_loaded_goes_into_its_field() -> Outcome {
     let site = Site::start_holding_files("kvorum-later", HoldMode::Delay).await;
     Window::LAPTOP

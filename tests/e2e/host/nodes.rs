@@ -91,6 +91,7 @@ for line in sys.stdin:
 "#;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_non_raft_program_is_shown_with_its_messages_and_errors() -> Outcome {
     // The latency of 1,500 ms leaves time to click a message in flight.
     let (_server, address) = start_nodes(&["python3", "-c", GOSSIP_PROGRAM], "1500").await;

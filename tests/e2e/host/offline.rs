@@ -192,6 +192,7 @@ async fn lessons_and_the_counterexample_search_work_offline() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_code_mode_is_cached_on_first_use_and_then_works_offline() -> Outcome {
     const COUNT_CACHED_FILES: &str = "return Promise.all(['engine', 'editor']
         .map(it => caches.match(document.getElementById('kvorum-' + it).href)))
@@ -251,6 +252,7 @@ async fn an_update_is_offered_only_after_the_lesson_and_keeps_the_run() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_old_tab_can_still_load_its_files_after_another_tab_has_updated() -> Outcome {
     let host = WebHost::start();
     // Paused, because a browser defers idle work by up to a minute while the page plays.
@@ -289,6 +291,7 @@ async fn an_old_tab_can_still_load_its_files_after_another_tab_has_updated() -> 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_editor_offers_an_update_if_its_files_are_gone_from_the_host() -> Outcome {
     const DISABLE_SERVICE_WORKER: &str = "delete Navigator.prototype.serviceWorker;";
     for init_script in [SKIP_CACHE_DELAY, DISABLE_SERVICE_WORKER] {
@@ -323,6 +326,7 @@ async fn the_editor_offers_an_update_if_its_files_are_gone_from_the_host() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_notice_offers_an_update_if_the_second_download_is_gone_from_the_host() -> Outcome {
     // Holds back the request for the second download until the test calls `releaseDownload`.
     let init_script = "const original = window.fetch;
@@ -353,6 +357,7 @@ async fn a_notice_offers_an_update_if_the_second_download_is_gone_from_the_host(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_corrupted_cache_is_ignored_while_the_host_is_reachable() -> Outcome {
     let host = WebHost::start();
     WINDOW

@@ -57,11 +57,13 @@ async fn the_app_replaces_the_placeholder_without_a_layout_shift_and_replays_its
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn early_clicks_and_keys_keep_their_order() -> Outcome {
     Window::LAPTOP.with_site(stories::check_early_input).await
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_request_typed_into_the_placeholder_is_sent_once_the_app_loads() -> Outcome {
     let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
@@ -80,6 +82,7 @@ async fn a_request_typed_into_the_placeholder_is_sent_once_the_app_loads() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn keys_pressed_on_the_placeholder_reach_the_servers_cluster() -> Outcome {
     let (_server, address) = start_server().await;
 
@@ -106,6 +109,7 @@ async fn keys_pressed_on_the_placeholder_reach_the_servers_cluster() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_line_drawn_on_the_placeholder_partitions_the_cluster() -> Outcome {
     let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
@@ -123,6 +127,7 @@ async fn a_line_drawn_on_the_placeholder_partitions_the_cluster() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_error_replaces_the_placeholder_if_the_app_fails_to_load() -> Outcome {
     let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
@@ -139,6 +144,7 @@ async fn an_error_replaces_the_placeholder_if_the_app_fails_to_load() -> Outcome
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn there_is_no_placeholder_for_a_saved_run_or_a_url_that_opens_something_else() -> Outcome {
     let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Serve).await;
     Window::LAPTOP

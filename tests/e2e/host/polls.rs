@@ -6,6 +6,7 @@ use thirtyfour::Key;
 use super::servers::ClassServer;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_browser_has_one_vote_which_still_counts_after_it_leaves() -> Outcome {
     let server = ClassServer::start().await;
     Window::LAPTOP
@@ -56,6 +57,7 @@ async fn a_browser_has_one_vote_which_still_counts_after_it_leaves() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_half_typed_question_is_kept_until_it_is_asked() -> Outcome {
     let server = ClassServer::start().await;
     Window::LAPTOP
@@ -84,6 +86,7 @@ async fn a_half_typed_question_is_kept_until_it_is_asked() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_long_question_fits_on_a_projector_with_all_of_its_answers() -> Outcome {
     const FITS: &str = "() => {
         const guide = document.querySelector('.guide[data-kind=class]');

@@ -17,6 +17,7 @@ static HOMEWORK: LazyLock<String> = LazyLock::new(|| {
 });
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_file_advises_downloading_it_only_if_the_policy_blocks_it() -> Outcome {
     const BLOCKED: &str = "This preview does not let Kvorum run. Download the file";
     let harmless = Site::start_file_preview(HOMEWORK.clone(), "object-src 'none'").await;
@@ -44,6 +45,7 @@ async fn the_file_advises_downloading_it_only_if_the_policy_blocks_it() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn in_a_sandbox_a_submission_can_be_copied_and_is_not_reported_as_saved() -> Outcome {
     for policy in ["sandbox allow-scripts", "sandbox allow-scripts allow-same-origin"] {
         let site = Site::start_file_preview(HOMEWORK.clone(), policy).await;

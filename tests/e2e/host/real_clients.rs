@@ -89,6 +89,7 @@ async fn another_worker_takes_the_lock_when_its_holder_is_killed_or_frozen() -> 
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_worker_on_etcd_has_a_card_that_shows_when_its_lock_has_expired() -> Outcome {
     let folder = tempfile::tempdir()?;
     let data = folder.path().join("etcd").display().to_string();

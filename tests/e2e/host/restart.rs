@@ -55,6 +55,7 @@ async fn writes_before_and_right_after_a_restart_are_kept() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn after_a_restart_the_host_returns_to_the_same_step_and_each_vote_counts_once() -> Outcome {
     let first = ClassServer::start().await;
     let mut proxy = Proxy::start(&first.class_url).await;

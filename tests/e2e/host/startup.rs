@@ -44,6 +44,7 @@ async fn the_app_starts_from_a_subfolder_and_requests_nothing_from_other_origins
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_failed_download_advises_checking_the_connection() -> Outcome {
     let init_script = "window.fetch = () => Promise.reject(new TypeError('Failed to fetch'));";
     let offline = Window { init_script, ..Window::LAPTOP };
@@ -53,6 +54,7 @@ async fn a_failed_download_advises_checking_the_connection() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_alert_names_a_file_that_is_missing_or_served_incorrectly() -> Outcome {
     for (site, reason) in [
         (
@@ -70,6 +72,7 @@ async fn the_alert_names_a_file_that_is_missing_or_served_incorrectly() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_404_for_the_second_download_is_reported_as_a_missing_file() -> Outcome {
     let site = Site::start_holding_files("kvorum-later", HoldMode::NotFound).await;
     Window::LAPTOP
@@ -82,6 +85,7 @@ async fn a_404_for_the_second_download_is_reported_as_a_missing_file() -> Outcom
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_alert_names_the_directive_that_the_content_security_policy_lacks() -> Outcome {
     for (policy, missing) in [
         ("default-src 'self'", "script-src 'self' 'wasm-unsafe-eval'"),
@@ -96,6 +100,7 @@ async fn the_alert_names_the_directive_that_the_content_security_policy_lacks() 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_app_runs_under_the_content_security_policy_in_the_install_guide() -> Outcome {
     let policy =
         INSTALL_GUIDE.lines().find_map(|line| line.strip_prefix("    Content-Security-Policy: "));
@@ -112,6 +117,7 @@ async fn the_app_runs_under_the_content_security_policy_in_the_install_guide() -
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_page_whose_scripts_never_run_says_what_to_check() -> Outcome {
     for site in [
         Site::start_with_header(".js", CONTENT_TYPE, "text/plain").await,
@@ -129,6 +135,7 @@ async fn a_page_whose_scripts_never_run_says_what_to_check() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_browser_without_a_needed_feature_is_called_too_old() -> Outcome {
     let site = Site::start().await;
     for init_script in [
@@ -142,6 +149,7 @@ async fn a_browser_without_a_needed_feature_is_called_too_old() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_browser_without_webassembly_is_told_which_setting_to_change() -> Outcome {
     let locked_down = Window { init_script: "delete window.WebAssembly;", ..Window::LAPTOP };
 
@@ -150,6 +158,7 @@ async fn a_browser_without_webassembly_is_told_which_setting_to_change() -> Outc
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn forms_work_in_a_sandbox_that_does_not_allow_them() -> Outcome {
     let site = Site::start().await;
     let add_frame = format!(

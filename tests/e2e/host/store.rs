@@ -85,6 +85,7 @@ async fn a_write_survives_pause_undo_discarded_history_and_a_lesson() -> Outcome
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_example_key_that_the_store_uses_is_prefilled_only_in_a_copy() -> Outcome {
     let folder = tempfile::tempdir()?;
     let (_server, address) = start_store(folder.path()).await;
@@ -111,6 +112,7 @@ async fn an_example_key_that_the_store_uses_is_prefilled_only_in_a_copy() -> Out
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn deleting_a_key_asks_first_and_undo_does_not_claim_to_restore_it() -> Outcome {
     let folder = tempfile::tempdir()?;
     let (_server, address) = start_store(folder.path()).await;
@@ -164,6 +166,7 @@ async fn use_random_controls(page: &Page, seed: u64) -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn random_clicks_change_no_key_during_concurrent_writes_and_server_restarts() -> Outcome {
     let folder = tempfile::tempdir()?;
     let (server, address) = start_store(folder.path()).await;

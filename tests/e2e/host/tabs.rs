@@ -20,6 +20,7 @@ async fn wait_until_server_runs_cluster(page: &Page, address: &str) -> WebDriver
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_paused_cluster_is_unchanged_after_leaving_the_page_and_reloading() -> Outcome {
     let (_server, address) = start_server().await;
     let story = async |page: &Page| {
@@ -48,6 +49,7 @@ async fn a_paused_cluster_is_unchanged_after_leaving_the_page_and_reloading() ->
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_second_window_can_take_over_the_cluster_that_http_clients_use() -> Outcome {
     let (_server, address) = start_server().await;
     let curl = async |line: &str| curl_at(line, &address).await;

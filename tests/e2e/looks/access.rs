@@ -8,6 +8,7 @@ use thirtyfour::error::WebDriverResult;
 
 /// Transitions could spread the new colors from parent to child over several frames.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn with_reduced_motion_a_theme_change_takes_effect_at_once() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -32,6 +33,7 @@ async fn with_reduced_motion_a_theme_change_takes_effect_at_once() -> Outcome {
 
 /// Zooming a 1440 by 900 window to 200% leaves 720 by 450 CSS pixels.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_main_controls_are_reachable_at_200_percent_zoom() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -63,6 +65,7 @@ async fn the_main_controls_are_reachable_at_200_percent_zoom() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn roles_and_faults_stay_distinguishable_with_forced_colors() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -116,6 +119,7 @@ async fn roles_and_faults_stay_distinguishable_with_forced_colors() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn controls_are_at_least_24_pixels_on_a_laptop_and_44_on_a_phone() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {

@@ -8,6 +8,7 @@ use thirtyfour::error::WebDriverResult;
 
 /// Badges on a card's edge show its disk fault and its side of a partition.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn card_badges_are_opaque_and_overlap_nothing() -> Outcome {
     const LAPTOP: WindowSize = (1440, 900);
     const SMALL: WindowSize = (1280, 720);
@@ -58,6 +59,7 @@ async fn card_badges_are_opaque_and_overlap_nothing() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_badge_does_not_cover_a_cards_last_row_on_a_projector() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&projector", async |page| {

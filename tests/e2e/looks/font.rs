@@ -26,12 +26,14 @@ const LIST_AREAS: &str = "return [...document.querySelectorAll(
     .map(([name, area]) => [name, [area.left, area.top, area.right, area.bottom]])";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_default_font_of_24_pixels_enlarges_everything_by_half() -> Outcome {
     assert_follows_font("defaultFontSize=24", 1.5).await
 }
 
 /// The app's smallest text is 12 pixels high.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_minimum_font_of_20_pixels_enlarges_everything_by_two_thirds() -> Outcome {
     assert_follows_font("minimumFontSize=20", 1.67).await
 }

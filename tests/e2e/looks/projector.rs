@@ -13,6 +13,7 @@ pub(crate) const SMALL_TEXT: &str = include_str!("projector.js");
 const SIZES: [WindowSize; 3] = [(1280, 720), (1024, 768), (1920, 1080)];
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_first_screen_has_no_small_text() -> Outcome {
     let scenario = async |page: &Page| {
         for size in SIZES {
@@ -44,6 +45,7 @@ async fn the_first_screen_has_no_small_text() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn no_step_of_a_lesson_has_small_text() -> Outcome {
     let walk_through_lesson = format!(
         "() => {{

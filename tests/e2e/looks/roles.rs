@@ -12,6 +12,7 @@ const FIND_CLIPPED_ROLES: &str = "return [...document.querySelectorAll('.card-ro
 
 /// "Candidate" is the longest role, and "Down" shares its line with the wide *Restart* button.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn no_role_is_cut_off_during_an_election() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {

@@ -14,6 +14,7 @@ const SIZES: [(u32, u32); 5] = [(390, 844), (844, 390), (768, 1024), (1280, 720)
 const VIOLATION_CHIP: &str = "Safety violated: committed entry lost. Show the checks";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn cards_fit_for_every_cluster_size_and_screen() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -38,6 +39,7 @@ async fn cards_fit_for_every_cluster_size_and_screen() -> Outcome {
 
 /// The smallest screen that WCAG demands, and common small phones.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_cluster_and_menu_fit_on_the_smallest_phones() -> Outcome {
     Window { width: 320, height: 568, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
@@ -69,6 +71,7 @@ async fn the_cluster_and_menu_fit_on_the_smallest_phones() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn five_logs_fit_between_the_drawers_in_a_short_window() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -92,6 +95,7 @@ async fn five_logs_fit_between_the_drawers_in_a_short_window() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn disabling_a_rule_does_not_move_the_view_switcher() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -121,6 +125,7 @@ async fn disabling_a_rule_does_not_move_the_view_switcher() -> Outcome {
 
 /// The warnings have to fit on the header's single line.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn status_warnings_do_not_move_the_cluster_view() -> Outcome {
     const SIZES: [(u32, u32); 2] = [(1280, 720), (1440, 900)];
     let bounds_at_each_size = async |page: &Page| {
@@ -159,6 +164,7 @@ async fn status_warnings_do_not_move_the_cluster_view() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_phone_hides_the_suggestion_to_make_room_for_a_violation() -> Outcome {
     Window::PHONE
         .open(&link_to_run_with_violation().replacen('?', "?mode=watch", 1), async |page| {
@@ -175,6 +181,7 @@ async fn a_phone_hides_the_suggestion_to_make_room_for_a_violation() -> Outcome 
 /// Selected options are fully visible: the client, the node, the consistency of a read, the state
 /// of a disk.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn no_dropdown_truncates_its_selected_option() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -203,6 +210,7 @@ async fn no_dropdown_truncates_its_selected_option() -> Outcome {
 
 /// Faults are listed in the header, which must not wrap on a phone or a projector.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_disk_fault_or_partition_does_not_move_the_cluster_view() -> Outcome {
     Window::PHONE
         .open("?seed=42&paused&nodes=25", async |page| {
@@ -236,6 +244,7 @@ async fn a_disk_fault_or_partition_does_not_move_the_cluster_view() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn projector_mode_fits_both_the_guide_and_the_cluster() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
@@ -374,6 +383,7 @@ async fn an_embedded_page_shows_only_the_requested_parts_and_stores_nothing() ->
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn with_reduced_motion_messages_stay_still_while_time_passes() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {

@@ -37,6 +37,7 @@ async fn known_states_look_right_on_all_screens() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_with_faults_and_violations() -> Outcome {
     assert_states_look_right(
         &[Run::Parted, Run::Broken, Run::All],
@@ -48,12 +49,14 @@ async fn known_states_look_right_with_faults_and_violations() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_the_past_and_on_branches() -> Outcome {
     assert_states_look_right(&[Run::Branches], &[&WIDE, &SMALL], Embeds::Check).await?;
     assert_states_look_right(&[Run::Past], &[&WITH_ALL], Embeds::Skip).await
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_the_course() -> Outcome {
     use Run::{After, Answered, Challenge, Disturbed, Lesson, Question, Solved, Tour};
     let runs = [Lesson, Question, Answered, After, Challenge, Disturbed, Tour];
@@ -62,6 +65,7 @@ async fn known_states_look_right_in_the_course() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_an_exercise() -> Outcome {
     assert_states_look_right(
         &[Run::Hinted, Run::Failed, Run::Passed],
@@ -72,11 +76,13 @@ async fn known_states_look_right_in_an_exercise() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_with_other_protocols() -> Outcome {
     assert_states_look_right(&[Run::Paxos, Run::LastLesson], &[&WIDE, &SMALL], Embeds::Skip).await
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_practice() -> Outcome {
     assert_states_look_right(
         &[Run::PracticeMessage, Run::PracticeLogs],
@@ -87,11 +93,13 @@ async fn known_states_look_right_in_practice() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_the_gradebook() -> Outcome {
     assert_states_look_right(&[Run::Desk], &[&WIDE, &SMALL], Embeds::Skip).await
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn known_states_look_right_in_clusters_of_any_size() -> Outcome {
     use Run::{Begin, Election, FiftyOne, Leader, Snapshot, TwentyFive};
     let runs = [Begin, Leader, Election, Snapshot, TwentyFive, FiftyOne];

@@ -30,6 +30,7 @@ async fn find_layout_shifts(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn no_step_of_the_course_moves_a_card_or_truncates_text() -> Outcome {
     let entries = LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES);
     let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
@@ -56,6 +57,7 @@ async fn no_step_of_the_course_moves_a_card_or_truncates_text() -> Outcome {
 
 /// Covers a phone and a short laptop. Projector mode has no suggestions.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn following_the_suggestions_moves_no_card_and_truncates_no_text() -> Outcome {
     for screen in sweep::sample(2, [SCREENS[1], SCREENS[0]]) {
         let path = async |page: &Page| {
@@ -70,6 +72,7 @@ async fn following_the_suggestions_moves_no_card_and_truncates_no_text() -> Outc
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_cluster_caption_and_set_button_fit_at_150_percent_zoom() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&mode=watch&paused", async |page| {

@@ -28,6 +28,7 @@ async fn a_phone_can_set_a_key_and_kill_a_node_by_touch() -> Outcome {
 
 /// A touchscreen can't hover, so a button that appears only on hover could be tapped by accident.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_touchscreen_has_no_invisible_buttons_on_cards() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -54,6 +55,7 @@ async fn a_touchscreen_has_no_invisible_buttons_on_cards() -> Outcome {
 
 /// Safari on iOS zooms in on a field whose text is smaller than 16 pixels.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn on_a_phone_no_field_has_small_text_and_data_points_to_its_other_columns() -> Outcome {
     const SMALL_FIELDS: &str =
         "return [...document.querySelectorAll('select, textarea, [type=text]')]

@@ -28,6 +28,7 @@ const FIND_UNREADABLE_VOTES: &str = "const textArea = element => {
     }).map(card => `${card.ariaLabel}, ${card.offsetWidth} px wide`)";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn every_vote_can_be_read_with_three_to_nine_nodes() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {

@@ -5,6 +5,7 @@ use kvorum_course::EXERCISES;
 use serde_json::json;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
     Window::LAPTOP
         .open("?mode=code&stage=1", async |page| {
@@ -32,6 +33,7 @@ async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn back_closes_nested_dialogs_without_adding_history_entries() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -55,6 +57,7 @@ async fn back_closes_nested_dialogs_without_adding_history_entries() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
     Window::LAPTOP
         .open("?lesson=who-leads", async |page| {
@@ -80,6 +83,7 @@ async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_light_theme_opts_out_of_forced_dark_modes() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

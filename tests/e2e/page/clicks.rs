@@ -20,6 +20,7 @@ async fn isolate_leader_with_pending_write(page: &Page) -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn clicking_a_part_of_a_card_explains_it() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=4000&mode=watch&paused", async |page| {

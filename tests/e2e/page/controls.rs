@@ -6,6 +6,7 @@ use kvorum_course::EXERCISES;
 use thirtyfour::Key;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_request_goes_to_any_node_once_the_chosen_node_is_gone() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_leader_except(&[]).await?;
@@ -42,6 +43,7 @@ async fn the_remote_moves_through_a_lesson_from_the_timeline_and_from_a_field() 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_file_with_nothing_to_open_gets_a_message() -> Outcome {
     let scenario = async |page: &Page| {
         for (name, text, message) in [
@@ -58,6 +60,7 @@ async fn a_file_with_nothing_to_open_gets_a_message() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_reload_keeps_the_chosen_exercise_and_can_still_undo_its_reset() -> Outcome {
     let exercise = &EXERCISES[1];
     let own_program = format!("{}\n// My notes", exercise.start());
@@ -81,6 +84,7 @@ async fn a_reload_keeps_the_chosen_exercise_and_can_still_undo_its_reset() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn passing_the_tests_ends_the_speed_of_a_failed_one() -> Outcome {
     let exercise = &EXERCISES[1];
 

@@ -4,6 +4,7 @@ use driver::{Outcome, Window};
 use thirtyfour::Key;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_legend_has_the_color_of_the_current_term() -> Outcome {
     const COLORS: &str = "const color = query => getComputedStyle(document.querySelector(query)).color;
         return [color('.legend dt > svg:not([class])'), color('.card[data-role=leader] .card-term')]";
@@ -25,6 +26,7 @@ async fn the_legend_has_the_color_of_the_current_term() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_arrow_keys_reach_every_page_of_help() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -46,6 +48,7 @@ async fn the_arrow_keys_reach_every_page_of_help() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_example_question_in_search_shows_its_answer() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

@@ -52,6 +52,7 @@ async fn add_kill_set_and_get_each_take_one_click_on_every_screen() -> Outcome {
 /// The styles decide what is shown, so only a browser can count. The first screen is fullest once
 /// it offers both the tour and a first write.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_first_visit_has_at_most_36_controls_and_one_of_them_shows_the_data() -> Outcome {
     const CONTROLS: &str = "return [...document.querySelectorAll(
             'button, input, select, textarea, summary, a[href]'
@@ -79,6 +80,7 @@ async fn a_first_visit_has_at_most_36_controls_and_one_of_them_shows_the_data() 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn cards_show_conflicting_writes_until_a_partition_heals() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
@@ -107,8 +109,8 @@ async fn cards_show_conflicting_writes_until_a_partition_heals() -> Outcome {
             // Wait for the client to give up, or it would resend the lost write after the heal.
             page.click("button", "Details").await?;
             page.click("tab", "Requests").await?;
-            page.wait_for_response("set city Lima", "no answer: it may or may not have happened")
-                .await?;
+            let no_answer = "no answer: it may or may not have happened";
+            page.fast_forward(page.wait_for_response("set city Lima", no_answer)).await?;
 
             page.click("button", "Heal").await?;
             page.wait_for_stored_value(
@@ -183,6 +185,7 @@ async fn the_suggestions_lead_through_a_failover_and_a_partition() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn exiting_a_counterexample_offers_to_restore_the_previous_cluster() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
@@ -252,6 +255,7 @@ async fn the_caption_highlights_its_node_and_why_explains_it() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn k_focuses_the_request_bar_even_in_a_lesson() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {

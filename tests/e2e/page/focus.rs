@@ -63,6 +63,7 @@ async fn closing_a_dialog_or_notice_restores_the_focus() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn hiding_a_panel_or_closing_a_list_does_not_lose_the_focus() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -87,6 +88,7 @@ async fn hiding_a_panel_or_closing_a_list_does_not_lose_the_focus() -> Outcome {
 
 /// Shortcuts keep working after the focused element is disabled, hidden, or removed.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_cluster_view_takes_the_focus_when_the_focused_element_disappears() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

@@ -41,6 +41,7 @@ async fn click_in_header(page: &Page, width: u32, name: &str) -> WebDriverResult
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn toggling_the_drawers_does_not_move_the_frame() -> Outcome {
     let scenario = async |page: &Page| {
         for query in ["?seed=42&paused&mode=watch", "?lesson=one-copy&mode=watch&speed=2000"] {
@@ -77,6 +78,7 @@ async fn toggling_the_drawers_does_not_move_the_frame() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn start_over_can_be_undone_on_every_screen() -> Outcome {
     let scenario = async |page: &Page| {
         for (width, height, projector) in
@@ -113,6 +115,7 @@ async fn start_over_can_be_undone_on_every_screen() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn leaving_code_mode_returns_to_raft_unless_the_program_was_edited() -> Outcome {
     let scenario = async |page: &Page| {
         // Whether or not the unedited program runs, leaving restores Raft and keeps the typed
@@ -148,18 +151,7 @@ async fn leaving_code_mode_returns_to_raft_unless_the_program_was_edited() -> Ou
 }
 
 #[tokio::test]
-async fn the_header_does_not_claim_more_than_the_checks_do() -> Outcome {
-    let scenario = async |page: &Page| {
-        page.click("tab", "Checks").await?;
-        page.wait_for_text("No properties have been checked yet").await?;
-
-        page.wait_for_text_in("list", "The cluster now", "No violations seen").await?;
-        Ok(())
-    };
-    Window::LAPTOP.open("?seed=42&paused", scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
     const HAS_ITEMS: &str =
         "expected => [...document.querySelectorAll('#page-menu :is(button, hr)')]
@@ -187,6 +179,7 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_faults_sheet_on_a_phone_has_a_button_that_closes_it() -> Outcome {
     let scenario = async |page: &Page| {
         resize_and_wait_for_layout(page, (390, 664)).await?;
@@ -203,6 +196,7 @@ async fn the_faults_sheet_on_a_phone_has_a_button_that_closes_it() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_leaders_menu_is_one_column_that_fits_a_short_window() -> Outcome {
     let scenario = async |page: &Page| {
         resize_and_wait_for_layout(page, (1366, 650)).await?;

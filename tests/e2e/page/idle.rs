@@ -38,6 +38,7 @@ async fn wait_until_idle(page: &Page) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_paused_app_stops_its_timers_until_it_is_resized_or_plays() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

@@ -5,6 +5,7 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn keys_step_play_pause_open_help_and_kill_a_node() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -20,7 +21,7 @@ async fn keys_step_play_pause_open_help_and_kill_a_node() -> Outcome {
 
             // Space plays and pauses.
             page.press_keys(" ").await?;
-            page.wait_for_leader_except(&[]).await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.press_keys(" ").await?;
             page.find("button", "Play").await?;
             let paused_time = driver::states::read_paused_clock(page).await?;
@@ -119,6 +120,7 @@ async fn a_write_a_failover_and_a_rewind_need_no_mouse() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn choosing_a_client_breaking_a_disk_and_demoting_need_no_mouse() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
@@ -243,6 +245,7 @@ async fn focus_card(page: &Page, node: u32) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn space_toggles_playback_unless_the_focused_control_needs_it() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -315,6 +318,7 @@ async fn space_toggles_playback_unless_the_focused_control_needs_it() -> Outcome
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn shortcuts_keep_working_after_leaving_a_menu_field_or_view() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

@@ -47,6 +47,7 @@ async fn the_table_shows_which_nodes_have_an_entry_and_whether_it_is_committed()
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_write_stays_readable_after_an_election_and_a_membership_change() -> Outcome {
     const CUT_OFF_LABELS: &str = "return [...document.querySelectorAll('.log-panel code')]
         .filter(it => it.scrollWidth > it.clientWidth).map(it => it.textContent)";
@@ -69,6 +70,7 @@ async fn a_write_stays_readable_after_an_election_and_a_membership_change() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() -> Outcome {
     let has_squares = "count => document.querySelectorAll('.card .block').length === count";
     Window::LAPTOP
@@ -85,19 +87,8 @@ async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() 
             page.reload().await?;
             page.click("button", "Show logs").await?;
             page.find("table", "Logs of all nodes").await?;
-            Ok(())
-        })
-        .await
-}
 
-#[tokio::test]
-async fn showing_the_table_again_survives_a_reload() -> Outcome {
-    Window::LAPTOP
-        .open(START, async |page| {
-            page.click("button", "Hide logs").await?;
-            page.click("button", "Show logs").await?;
-            page.find("table", "Logs of all nodes").await?;
-
+            // Showing it again is remembered too.
             page.reload().await?;
             page.find("table", "Logs of all nodes").await?;
             Ok(())
@@ -106,6 +97,7 @@ async fn showing_the_table_again_survives_a_reload() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn projector_text_is_at_least_18_pixels_in_lessons_and_partitions() -> Outcome {
     const SMALL_TEXT: &str = "return [...document.querySelectorAll(`.card-name, .card-role,
             .card-term, .card-vote, .card-tally, .card-side, .pairs li, .client-line, .guide-text, .answer,
@@ -146,6 +138,7 @@ async fn projector_text_is_at_least_18_pixels_in_lessons_and_partitions() -> Out
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_huge_value_is_shown_in_full_without_breaking_the_layout() -> Outcome {
     let value = "x".repeat(60_000);
     Window::LAPTOP
@@ -184,6 +177,7 @@ async fn a_huge_value_is_shown_in_full_without_breaking_the_layout() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_panel_fits_its_rows_and_mentions_terms_only_for_bare_numbers() -> Outcome {
     const LEGEND: &str = "return document.querySelector('.matrix-legend').innerText";
     Window::LAPTOP
@@ -212,6 +206,7 @@ async fn the_panel_fits_its_rows_and_mentions_terms_only_for_bare_numbers() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_legend_lists_what_the_table_has_and_stays_inside_its_panel() -> Outcome {
     const SMALL_PROJECTOR: Window = Window { width: 1024, height: 768, ..Window::LAPTOP };
     const LEGEND: &str =

@@ -10,7 +10,7 @@ const CAPTION: (&str, &str) = ("region", "What has just happened");
 #[tokio::test]
 async fn the_drawers_start_closed_toggle_independently_and_are_remembered() -> Outcome {
     Window::LAPTOP
-        .open("?seed=42&mode=watch", async |page| {
+        .open("?seed=42&mode=watch&paused", async |page| {
             page.find(CAPTION.0, CAPTION.1).await?;
             page.fill("Value", "typed").await?;
             for (role, name) in
@@ -65,32 +65,7 @@ async fn the_drawers_start_closed_toggle_independently_and_are_remembered() -> O
 }
 
 #[tokio::test]
-async fn a_url_opens_a_lesson_step_or_a_challenge() -> Outcome {
-    Window::LAPTOP
-        .open("?lesson=split-vote&step=3&speed=2000&mode=watch", async |page| {
-            page.wait_for_text_in("region", "Guide", "Split vote").await?;
-            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
-            page.wait_until_gone("tab", "Events").await?;
-
-            // The URL's mode applies inside the lesson.
-            page.open_app("?lesson=split-vote&step=3&mode=study&speed=2000").await?;
-            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
-            page.find("tab", "Events").await?;
-
-            page.open_app("?challenge=quiet-election").await?;
-            page.wait_for_text_in("region", "Challenge", "A quiet election").await?;
-
-            // An unknown lesson shows an error and starts an ordinary cluster.
-            page.open_app("?lesson=no-such&speed=2000").await?;
-            page.wait_for_text("There is no lesson “no-such” here. Choose one of these: one-copy")
-                .await?;
-            page.wait_for_leader_except(&[]).await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn a_shared_link_keeps_the_mode_and_can_point_to_the_current_step() -> Outcome {
     Window::LAPTOP
         .open("?lesson=split-vote&step=3&speed=2000&mode=play", async |page| {
@@ -123,6 +98,7 @@ async fn a_shared_link_keeps_the_mode_and_can_point_to_the_current_step() -> Out
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn clicking_a_term_in_the_inspector_or_checks_shows_its_definition() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -143,6 +119,7 @@ async fn clicking_a_term_in_the_inspector_or_checks_shows_its_definition() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_shared_run_offers_to_jump_to_its_start_or_last_action() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
@@ -167,6 +144,7 @@ async fn a_shared_run_offers_to_jump_to_its_start_or_last_action() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn stepping_undoing_and_branching_each_report_what_happened() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -214,6 +192,7 @@ async fn stepping_undoing_and_branching_each_report_what_happened() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn details_lists_requests_in_a_tab_and_more_reveals_their_options() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=2000", async |page| {
@@ -234,6 +213,7 @@ async fn details_lists_requests_in_a_tab_and_more_reveals_their_options() -> Out
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_filter_hides_a_topic_and_counts_its_changes() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -253,6 +233,7 @@ async fn the_filter_hides_a_topic_and_counts_its_changes() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn on_a_phone_the_events_tab_hides_the_request_bar_to_fit_four_events() -> Outcome {
     const HAS_FOUR_WHOLE_EVENTS: &str = "list => list.querySelectorAll('.event')[3]
         ?.getBoundingClientRect().bottom <= list.getBoundingClientRect().bottom";

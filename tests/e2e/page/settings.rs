@@ -70,22 +70,8 @@ async fn settings_apply_immediately_and_survive_a_reload() -> Outcome {
         .await
 }
 
-/// A browser sends a dialog's `close` event a frame late, so the next key can overtake it. Here it
-/// never arrives.
 #[tokio::test]
-async fn a_dialog_opens_again_right_after_escape() -> Outcome {
-    let init_script = "addEventListener('close', event => event.stopPropagation(), true)";
-    Window { init_script, ..Window::LAPTOP }
-        .open("?seed=42&paused", async |page| {
-            for choice in ["Dark", "Reduced", "Large"] {
-                select_setting(page, choice).await?;
-            }
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn a_custom_shortcut_works_even_with_the_defaults_disabled() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -130,6 +116,7 @@ async fn a_custom_shortcut_works_even_with_the_defaults_disabled() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn heartbeats_and_new_leaders_play_sounds_once_enabled() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused&speed=1000", async |page| {

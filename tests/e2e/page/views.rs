@@ -8,6 +8,7 @@ use thirtyfour::{By, Key};
 const FAST: &str = "?seed=42&speed=1000";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_logs_view_lists_every_node_and_arrow_keys_move_between_entries() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
@@ -42,6 +43,7 @@ async fn the_logs_view_lists_every_node_and_arrow_keys_move_between_entries() ->
 /// A card draws a log as a row of blocks. Their tooltips are built on hover, since building all of
 /// them would be too slow.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_log_entry_gets_its_tooltip_on_hover() -> Outcome {
     const BLOCK: &str = ".block[data-entry='2'][data-safety=disk]";
     Window::LAPTOP
@@ -76,6 +78,7 @@ async fn a_log_entry_gets_its_tooltip_on_hover() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=51&speed=1000", async |page| {
@@ -119,6 +122,7 @@ async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn clicking_the_space_time_diagram_jumps_to_that_time() -> Outcome {
     for screen in ["", "&projector"] {
         Window::LAPTOP
@@ -155,6 +159,7 @@ async fn clicking_the_space_time_diagram_jumps_to_that_time() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn selecting_an_interval_in_the_charts_jumps_to_it() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
@@ -214,6 +219,7 @@ async fn selecting_an_interval_in_the_charts_jumps_to_it() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
     const IS_AXIS_VISIBLE: &str = "const bottom = selector =>
             document.querySelector(selector).getBoundingClientRect().bottom;
@@ -236,6 +242,7 @@ async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn two_branches_offers_to_start_the_second_one() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
@@ -256,6 +263,7 @@ async fn two_branches_offers_to_start_the_second_one() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn two_states_compares_with_the_leader_until_a_moment_is_pinned() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
