@@ -78,6 +78,7 @@ async fn deleting_the_vote_rule_allows_two_leaders_and_undoing_it_fixes_the_run(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_toolbar_opens_the_first_exercise() -> Outcome {
     let story = async |page: &Page| {
         page.click("button", "Exercises").await?;
@@ -149,6 +150,7 @@ async fn a_shared_program_needs_consent_to_run_but_an_autosaved_one_does_not() -
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_error_in_a_program_is_reported_on_the_node_that_hit_it() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -185,6 +187,7 @@ async fn an_error_in_a_program_is_reported_on_the_node_that_hit_it() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_editor_and_engine_are_downloaded_only_in_code_mode() -> Outcome {
     let site = Site::start_holding_files("code-", HoldMode::Delay).await;
     Window { records_requests: true, ..Window::FRESH_BROWSER }
@@ -217,6 +220,7 @@ async fn the_editor_and_engine_are_downloaded_only_in_code_mode() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_editor_works_on_a_projector_and_is_read_only_on_a_phone() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -248,6 +252,7 @@ async fn the_editor_works_on_a_projector_and_is_read_only_on_a_phone() -> Outcom
 
 /// A build without npm falls back to a plain text field.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_fallback_editor_reports_the_line_of_a_syntax_error() -> Outcome {
     /// Registers the plain editor, and keeps the full one from being registered.
     const USE_PLAIN_EDITOR: &str =
@@ -282,6 +287,7 @@ async fn the_fallback_editor_reports_the_line_of_a_syntax_error() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_app_recovers_from_a_step_that_hangs_despite_the_engines_limits() -> Outcome {
     /// Runs few instructions, but is very slow because each iteration copies a huge string.
     const COPIES_HUGE_STRINGS: &str = "({ start() { const s = 'x'.padEnd(4e6); \

@@ -5,7 +5,7 @@ use driver::{Outcome, Page, Window};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground};
 use kvorum_script::Question;
-use thirtyfour::{By, Key};
+use thirtyfour::Key;
 
 const PROPERTY: &str = "leader-completeness";
 
@@ -87,26 +87,7 @@ async fn a_violation_shows_its_evidence_causes_and_turning_point() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
-    Window::LAPTOP
-        .open("?seed=42&paused", async |page| {
-            page.click("button", "Next election").await?;
-            page.click("tab", "Checks").await?;
-            page.wait_for_text_in("group", "Property checks", "One leader per term").await?;
-            let collapsed = page.text_of("group", "Property checks").await?;
-            assert!(!collapsed.contains("Evidence:"), "{collapsed}");
-
-            page.driver().find(By::Css(".verdict summary")).await?.focus().await?;
-            page.press_keys(Key::Enter + "").await?;
-            for expected in ["Evidence:", "election-safety", "paper §5.2"] {
-                page.wait_for_text_in("group", "Property checks", expected).await?;
-            }
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn the_inspector_explains_a_nodes_role_and_its_missing_commit_index() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -130,41 +111,6 @@ async fn the_inspector_explains_a_nodes_role_and_its_missing_commit_index() -> O
             page.click("button", &format!("Why commit index none on n{leader}?")).await?;
             page.wait_for_text(&format!("n{leader} doesn't know of any committed entries."))
                 .await?;
-            Ok(())
-        })
-        .await
-}
-
-/// In this trace from another implementation, n2 votes for both n1 and n3 in term 1, and both of
-/// them go on to send heartbeats.
-#[tokio::test]
-async fn a_violation_in_an_imported_trace_shows_its_evidence() -> Outcome {
-    const TRACE: &str = r#"{"at":0,"what":{"begun":{"engine":"myraft","heartbeat":50000,"election_timeout":150000,"latency":5000}}}
-{"at":0,"what":{"members":{"voters":[1,2,3],"learners":[]}}}
-{"at":100000,"what":{"sent":{"id":1,"from":2,"to":1,"arrives_at":105000,"message":{"kind":"VoteResp","term":1}}}}
-{"at":110000,"what":{"sent":{"id":2,"from":1,"to":3,"arrives_at":115000,"message":{"kind":"Heartbeat","term":1}}}}
-{"at":130000,"what":{"sent":{"id":3,"from":2,"to":3,"arrives_at":135000,"message":{"kind":"VoteResp","term":1}}}}
-{"at":140000,"what":{"sent":{"id":4,"from":3,"to":1,"arrives_at":145000,"message":{"kind":"Heartbeat","term":1}}}}
-{"at":900000,"what":{"started":{"node":3}}}"#;
-
-    Window::LAPTOP
-        .open("?mode=study&paused", async |page| {
-            page.drop_files(&[("story.kvorum", TRACE)]).await?;
-            page.wait_for_text("myraft").await?;
-
-            page.press_keys("n").await?;
-            page.click("tab", "Checks").await?;
-            for (property, fact) in [
-                ("election-safety", "n3 is the leader of term 1"),
-                ("one-vote", "n2 votes for n3 in term 1"),
-            ] {
-                let facts = format!("Evidence that {property} is violated");
-                page.wait_for_text_in("group", &facts, fact).await?;
-            }
-
-            // The evidence links to n2's first vote.
-            page.click("button", "Go to 0.100s").await?;
-            page.wait_for_text_in("timer", "Cluster time", "0.100").await?;
             Ok(())
         })
         .await

@@ -54,7 +54,7 @@ async fn give_demonstration(page: &Page) -> WebDriverResult<Vec<String>> {
         let step = format!("{} of ", texts.len() + 1);
         let has_arrived = "step => document.querySelector('.guide[data-state=ready] .guide-step')
             ?.innerText.startsWith(step) || null";
-        page.wait_for_js(&step, has_arrived, &[json!(step)]).await?;
+        page.fast_forward(page.wait_for_js(&step, has_arrived, &[json!(step)])).await?;
 
         let text = page.text_of("region", "Guide").await?;
         assert_nothing_is_covered(page, &text).await?;
@@ -72,6 +72,7 @@ async fn give_demonstration(page: &Page) -> WebDriverResult<Vec<String>> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn each_demonstration_needs_only_page_down_and_covers_nothing_on_a_projector() -> Outcome {
     PROJECTOR
         .with_site(async |page| {
@@ -97,6 +98,7 @@ async fn each_demonstration_needs_only_page_down_and_covers_nothing_on_a_project
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn any_number_of_clients_fits_on_every_screen() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -161,6 +163,7 @@ async fn a_client_can_be_named_started_and_cut_off_with_the_keyboard() -> Outcom
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_drawn_line_puts_each_client_on_its_side() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=3&mode=watch&paused", async |page| {

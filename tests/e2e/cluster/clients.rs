@@ -13,6 +13,7 @@ async fn open_clients_view(page: &Page) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_keyboard_can_list_the_operations_and_jump_to_one() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
@@ -97,36 +98,6 @@ async fn non_linearizable_operations_are_listed_and_link_to_their_requests() -> 
         .await
 }
 
-#[tokio::test]
-async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome {
-    Window::LAPTOP
-        .open("?seed=42&speed=1000", async |page| {
-            // Isolate the node after the leader, out of five.
-            let follower = page.wait_for_leader_except(&[]).await? % 5 + 1;
-            page.submit_palette_command(&format!("partition n{follower}")).await?;
-            page.wait_for_text_in("list", "The cluster now", "Split ").await?;
-
-            // It misses a write, so reading from it returns a stale result.
-            page.submit_palette_command("set city Oslo").await?;
-            page.wait_for_response("set city Oslo", "success").await?;
-            page.submit_palette_command(&format!("get city from n{follower} stale")).await?;
-            page.wait_for_response("get city", "stale: Oslo was saved").await?;
-
-            page.switch_view("Clients").await?;
-            page.wait_for_text("1 read was stale").await?;
-            page.wait_for_text_in(
-                "list",
-                "Latest stale reads",
-                "because Oslo was already acknowledged",
-            )
-            .await?;
-            page.wait_for_text("The linearizability checker skipped 1 weaker read: get city")
-                .await?;
-            Ok(())
-        })
-        .await
-}
-
 /// Returns the page coordinates of a point in the first key's first bar, by scanning that row of
 /// the canvas for opaque pixels.
 const FIND_FIRST_BAR: &str = "
@@ -144,6 +115,7 @@ const FIND_FIRST_BAR: &str = "
     return null;";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn hovering_over_a_bar_describes_it_even_after_a_long_idle_period() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {

@@ -74,6 +74,7 @@ async fn a_lecturer_gives_the_three_demonstrations_with_the_mouse() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_demonstration_can_be_followed_by_keyboard_and_shared_without_a_warning() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
@@ -100,6 +101,7 @@ async fn a_demonstration_can_be_followed_by_keyboard_and_shared_without_a_warnin
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_two_leaders_demonstration_fits_on_a_short_phone() -> Outcome {
     const COUNT_CLIPPED_VALUES: &str = "return [...document.querySelectorAll('.card .pair-value')]
         .filter(value => value.scrollWidth > value.clientWidth).length";

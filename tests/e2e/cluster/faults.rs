@@ -59,6 +59,7 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn clicking_a_moving_message_opens_it_and_pauses_playback() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=2&speed=50", async |page| {
@@ -179,6 +180,7 @@ async fn dragging_a_line_partitions_the_cluster_unless_it_misses_or_is_canceled(
 
 /// Projector mode scales the app up, so pointer positions have to be scaled too.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster() -> Outcome {
     Window::LAPTOP
         .open(&format!("{PAUSED}&projector"), async |page| {
@@ -204,6 +206,7 @@ async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster()
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_swipe_partitions_the_cluster_without_scrolling_the_page() -> Outcome {
     Window { width: 390, height: 844, ..Window::LAPTOP }
         .open(&format!("{PAUSED}&mode=watch"), async |page| {
@@ -236,6 +239,7 @@ async fn a_swipe_partitions_the_cluster_without_scrolling_the_page() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_chaos_slider_injects_faults_and_restore_all_clears_them() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=2000", async |page| {
@@ -273,6 +277,7 @@ async fn the_chaos_slider_injects_faults_and_restore_all_clears_them() -> Outcom
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_latency_range_is_one_slider_with_two_thumbs() -> Outcome {
     let story = async |page: &Page| {
         // Both thumbs share a track.

@@ -47,6 +47,7 @@ async fn wait_for_new_pulse(page: &Page) -> WebDriverResult<Value> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn on_a_slow_device_the_cards_keep_up_with_the_messages() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=50&paused", async |page| {
@@ -75,9 +76,11 @@ async fn on_a_slow_device_the_cards_keep_up_with_the_messages() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn with_reduced_motion_the_leader_does_not_pulse() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=100", async |page| {
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.run_js(WATCH_CANVAS).await?;
             wait_for_new_pulse(page).await?;
 

@@ -38,6 +38,7 @@ async fn is_in_view(page: &Page, selector: &str) -> WebDriverResult<bool> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_short_window_shows_the_first_four_rules_without_scrolling() -> Outcome {
     let story = async |page: &Page| {
         page.resize(1366, 650).await?;
@@ -51,6 +52,7 @@ async fn a_short_window_shows_the_first_four_rules_without_scrolling() -> Outcom
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_rule_expands_to_its_script_name_and_its_own_search() -> Outcome {
     let story = async |page: &Page| {
         page.switch_view("Rules").await?;
@@ -71,6 +73,7 @@ async fn a_rule_expands_to_its_script_name_and_its_own_search() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn see_it_break_plays_the_rules_counterexample() -> Outcome {
     let story = async |page: &Page| {
         page.switch_view("Rules").await?;
@@ -83,27 +86,7 @@ async fn see_it_break_plays_the_rules_counterexample() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_failure_names_the_rule_that_was_off_and_can_be_replayed_with_it_on() -> Outcome {
-    let story = async |page: &Page| {
-        page.open_with_rule_toggled(Rule::ElectionRestriction).await?;
-        page.run_search(SEARCH_STALL_TIMEOUT).await?.expect("a counterexample");
-        page.click("button", "Watch it").await?;
-        page.fast_forward(page.wait_for_text_in("list", "The cluster now", "✕")).await?;
-
-        page.switch_view("Rules").await?;
-        page.click("switch", "election-restriction").await?;
-
-        page.wait_for_text_in("list", "The cluster now", "election-restriction was off").await?;
-        page.find("button", "Back to your cluster").await?;
-        page.click("button", "Replay it with the rule on").await?;
-        page.wait_for_text_in("region", "Branch with election-restriction", "No violations")
-            .await?;
-        Ok(())
-    };
-    Window::LAPTOP.open("?paused", story).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn an_invalid_seed_reopens_the_search_options() -> Outcome {
     let story = async |page: &Page| {
         page.switch_view("Rules").await?;
@@ -122,7 +105,7 @@ async fn an_invalid_seed_reopens_the_search_options() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_counterexample_matches_the_native_search_and_can_be_shared() -> Outcome {
+async fn a_counterexample_matches_the_native_search_and_can_be_shared_and_replayed() -> Outcome {
     let site = Site::start().await;
     let mut link = String::new();
     let mut violation = String::new();
@@ -160,6 +143,16 @@ async fn a_counterexample_matches_the_native_search_and_can_be_shared() -> Outco
 
             violation = violation_in_header(page).await?;
             (link, digest, _) = read_share_dialog(page).await?;
+
+            // With the rule back on, the header still names it, and the run can be replayed.
+            page.switch_view("Rules").await?;
+            page.click("switch", "election-restriction").await?;
+            page.wait_for_text_in("list", "The cluster now", "election-restriction was off")
+                .await?;
+            page.find("button", "Back to your cluster").await?;
+            page.click("button", "Replay it with the rule on").await?;
+            page.wait_for_text_in("region", "Branch with election-restriction", "No violations")
+                .await?;
             Ok(())
         })
         .await?;
@@ -179,6 +172,7 @@ async fn a_counterexample_matches_the_native_search_and_can_be_shared() -> Outco
 /// One rule is enough here, because the app's workers run the same search as the `kvorum` command,
 /// which the library tests try with every rule.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_counterexample_is_shrunk_and_pauses_at_its_violation() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -188,6 +182,7 @@ async fn a_counterexample_is_shrunk_and_pauses_at_its_violation() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_search_that_finds_nothing_stops_at_its_limit_and_claims_no_proof() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -209,6 +204,7 @@ async fn a_search_that_finds_nothing_stops_at_its_limit_and_claims_no_proof() ->
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_search_runs_in_the_background_and_can_be_stopped() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
@@ -240,6 +236,7 @@ async fn a_search_runs_in_the_background_and_can_be_stopped() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {

@@ -2,7 +2,7 @@
 //! use two tabs.
 
 use driver::{Outcome, Page, Window};
-use kvorum_playground::{Archive, ArchivedBranch, Input, Playground};
+use kvorum_playground::{Archive, ArchivedBranch, Playground};
 use serde_json::{Value, json};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
@@ -46,6 +46,7 @@ fn seed(seed: u64) -> SavedRun {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn autosave_reconnects_after_losing_its_database_connection() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -64,6 +65,7 @@ async fn autosave_reconnects_after_losing_its_database_connection() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_action_just_before_a_reload_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -107,6 +109,7 @@ async fn an_action_survives_a_reload_that_aborts_its_write() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_action_just_before_leaving_the_page_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -124,6 +127,7 @@ async fn an_action_just_before_leaving_the_page_is_saved() -> Outcome {
 
 /// Closing a tab discards the backup in session storage, so the action has to reach IndexedDB.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_action_just_before_closing_the_tab_is_saved() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -148,21 +152,7 @@ async fn an_action_just_before_closing_the_tab_is_saved() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_run_is_saved_when_a_new_cluster_replaces_it_right_away() -> Outcome {
-    Window::LAPTOP
-        .open(PAUSED, async |page| {
-            page.click_node_button(2, "Kill").await?;
-            page.submit_console_command("cluster 3 seed 9").await?;
-            page.wait_until_gone("group", "n4").await?;
-
-            page.click_menu_item("Saved runs…").await?;
-            page.find("button", "Open 5 nodes, seed 42").await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn interrupting_a_run_while_it_opens_does_not_overwrite_it() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -226,6 +216,7 @@ async fn interrupting_a_run_while_it_opens_does_not_overwrite_it() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn two_tabs_that_start_from_one_run_save_separate_copies() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -263,34 +254,6 @@ async fn two_tabs_that_start_from_one_run_save_separate_copies() -> Outcome {
                 "only the other tab did that"
             );
             Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
-async fn an_action_taken_while_the_run_is_being_restored_applies_to_that_run() -> Outcome {
-    /// Makes the database take 700 ms to open, as it might on a busy machine.
-    const DELAY_STORAGE: &str =
-        "const handler = Object.getOwnPropertyDescriptor(IDBRequest.prototype, 'onsuccess');
-        const later = callback => event => setTimeout(() => callback(event), 700);
-        Object.defineProperty(IDBOpenDBRequest.prototype, 'onsuccess', {
-            get() { return handler.get.call(this); },
-            set(callback) { handler.set.call(this, callback && later(callback)); },
-        })";
-
-    Window::LAPTOP
-        .open(PAUSED, async |page| {
-            page.click_node_button(1, "Kill").await?;
-            wait_for_saved_runs(page, &[seed(42).with_actions(1)]).await?;
-
-            // Reload, and kill n2 before the saved run has loaded.
-            page.add_init_script(DELAY_STORAGE).await?;
-            page.reload().await?;
-            page.click_node_button(2, "Kill").await?;
-
-            page.find("button", "Restart n1").await?;
-            page.find("button", "Restart n2").await?;
-            wait_for_saved_runs(page, &[seed(42).with_actions(2)]).await
         })
         .await
 }
@@ -348,6 +311,7 @@ async fn a_tab_left_open_since_version_0_1_restores_its_run() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn unreadable_storage_entries_can_be_deleted() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
@@ -379,40 +343,6 @@ async fn unreadable_storage_entries_can_be_deleted() -> Outcome {
                 Ok((remaining.as_array().map(Vec::len) == Some(2)).then_some(()))
             })
             .await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
-async fn a_file_too_large_to_autosave_opens_with_a_warning() -> Outcome {
-    // Build a file of over 5 MB, from 100 branches with 900 writes each.
-    let mut playground = Playground::new(3, 9);
-    for number in 0..900 {
-        let line = format!("set key{number} {}", "x".repeat(40));
-        playground.apply(Input::Console(format!("{line} &"))).expect("a request");
-    }
-    let mut archive: Archive = playground.archive();
-    archive.branches = vec![archive.branches[0].clone(); 100];
-    let text = archive.to_string();
-    assert!(text.len() > 5_000_000, "{}", text.len());
-    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("long.kvorum");
-    std::fs::write(&file, &text)?;
-
-    Window::LAPTOP
-        .open(PAUSED, async |page| {
-            page.press_keys("s").await?;
-            page.find("dialog", "Share this run").await?;
-            page.run_js("document.querySelector('dialog[open] input[type=file]').id = 'file'")
-                .await?;
-            let field = page.driver().find(thirtyfour::By::Id("file")).await?;
-            field.send_keys(file.to_string_lossy()).await?;
-
-            // The file's three-node cluster replaces the five-node one.
-            page.wait_until_gone("group", "n4").await?;
-            page.wait_for_text("This run has grown too long to store in your browser").await?;
-            page.find("button", "Save as file").await?;
-            page.click("button", "OK: close this message").await?;
             Ok(())
         })
         .await

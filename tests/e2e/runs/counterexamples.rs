@@ -75,7 +75,7 @@ async fn a_counterexample_shows_where_its_branches_diverge_and_pauses_at_the_vio
             page.click("button", "Play").await?;
             let without_rule = format!("Branch without {RULE}");
             let with_rule = format!("Branch with {RULE}");
-            page.wait_for_text_in("region", &without_rule, " violated").await?;
+            page.fast_forward(page.wait_for_text_in("region", &without_rule, " violated")).await?;
             page.find("button", "Play").await?;
             page.wait_for_text_in("region", &with_rule, "No violations").await?;
             page.wait_for_text_in("list", "The cluster now", "leader-completeness").await?;
@@ -99,6 +99,7 @@ async fn a_counterexample_shows_where_its_branches_diverge_and_pauses_at_the_vio
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_split_view_shows_a_hint_until_there_is_a_branch_to_compare() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {

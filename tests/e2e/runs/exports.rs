@@ -82,6 +82,7 @@ async fn a_run_exports_as_valid_csv_edn_html_svg_and_png() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn each_view_exports_as_an_image_and_the_run_as_a_gif() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {

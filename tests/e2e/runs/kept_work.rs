@@ -60,6 +60,7 @@ async fn a_named_run_outlasts_newer_ones_and_deleting_it_can_be_undone() -> Outc
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_new_draft_replaces_no_other_and_deleting_one_can_be_undone() -> Outcome {
     const STORE_TWENTY_DRAFTS: &str = "for (let slot = 0; slot < 20; slot++)
         localStorage.setItem(`kvorum-draft-${slot}`, `${slot + 1}\\n// Draft ${slot}x\\n({})`)";
@@ -86,6 +87,7 @@ async fn a_new_draft_replaces_no_other_and_deleting_one_can_be_undone() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_walkthrough_survives_an_undone_deletion_and_a_full_storage() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {

@@ -17,6 +17,7 @@ async fn a_run_continues_after_a_reload() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_corrupted_saved_run_is_reported_and_can_be_deleted() -> Outcome {
     let site = Site::start().await;
     Window::LAPTOP
@@ -51,6 +52,7 @@ async fn a_corrupted_saved_run_is_reported_and_can_be_deleted() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_app_warns_but_still_works_when_storage_is_blocked() -> Outcome {
     const BLOCK_STORAGE: &str =
         "IDBFactory.prototype.open = () => { throw new DOMException('no', 'SecurityError') }";
@@ -65,6 +67,7 @@ async fn the_app_warns_but_still_works_when_storage_is_blocked() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_intact_run_file_opens_and_a_truncated_one_is_rejected() -> Outcome {
     // Record one second of a run, with a write at 0.6 s.
     let mut playground = Playground::new(3, 9);

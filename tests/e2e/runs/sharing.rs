@@ -154,6 +154,7 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
     let site = Site::start().await;
     Window::LAPTOP
@@ -176,6 +177,7 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_link_the_dialog_and_the_file_show_one_moment_while_the_cluster_plays() -> Outcome {
     let story = async |page: &Page| {
         page.wait_for_leader_except(&[]).await?;
@@ -186,7 +188,8 @@ async fn the_link_the_dialog_and_the_file_show_one_moment_while_the_cluster_play
         // Let the cluster run for another second behind the dialog.
         let clock = "parseFloat(document.querySelector('[role=timer]').textContent)";
         page.run_js(&format!("window.sharedAt = {clock}")).await?;
-        page.wait_for_js("a later time", &format!("() => {clock} > sharedAt + 1"), &[]).await?;
+        let is_later = format!("() => {clock} > sharedAt + 1");
+        page.fast_forward(page.wait_for_js("a later time", &is_later, &[])).await?;
         let file = download_file(page, "Save as file").await?;
 
         let linked = Archive::from(Bookmark::parse(&link)?).branches.remove(0);

@@ -73,6 +73,7 @@ const CLOCK_PAINTED: &str = "new Promise(painted => {
 })";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn playback_keeps_the_chosen_speed_and_a_paused_app_does_not_redraw() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
@@ -113,6 +114,7 @@ async fn playback_keeps_the_chosen_speed_and_a_paused_app_does_not_redraw() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn details_adds_the_jump_and_zoom_buttons_to_the_timeline() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused&mode=watch", async |page| {
@@ -159,6 +161,7 @@ const LATE_FRAMES: &str = "
     });";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_slow_device_updates_the_clock_rings_and_slider_only_between_frames() -> Outcome {
     Window::PHONE
         .open("?seed=42&speed=200", async |page| {

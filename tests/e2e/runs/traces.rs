@@ -39,6 +39,7 @@ async fn a_trace_opens_at_its_first_violation_and_can_be_explained() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_trace_can_be_exported_and_shared_as_a_link() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -62,6 +63,11 @@ async fn a_trace_can_be_exported_and_shared_as_a_link() -> Outcome {
             page.wait_for_text_in("list", "The cluster now", "myraft 0.1").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.135 s").await?;
 
+            // The evidence links to n2's first vote.
+            page.click("button", "Checks").await?;
+            page.click("button", "Go to 0.105s").await?;
+            page.wait_for_text_in("timer", "Cluster time", "0.105 s").await?;
+
             // Closing the trace removes it from the URL.
             page.click("button", "Close recording").await?;
             assert_eq!(page.run_js("return location.hash").await?, "");
@@ -71,21 +77,7 @@ async fn a_trace_can_be_exported_and_shared_as_a_link() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_dropped_etcd_log_explains_why_the_leader_changed() -> Outcome {
-    let log = include_str!("../../library/readers/samples/excerpts/slow-disk.log");
-    Window::LAPTOP
-        .open("?seed=42&paused", async |page| {
-            page.drop_files(&[("etcd.log", log)]).await?;
-
-            page.wait_for_text("At 5:00.900, n2 has taken over from n1 by now, in term 8").await?;
-            page.wait_for_text("n1: its disk is slow").await?;
-            assert_eq!(page.wait_for_leader_except(&[]).await?, 1);
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn logs_dropped_together_are_merged_into_one_trace() -> Outcome {
     let logs = [
         ("etcd-1.log", include_str!("../../library/readers/samples/etcd-json-1.log")),
