@@ -6,6 +6,7 @@ mod checks;
 mod command_list;
 mod commands;
 mod completion;
+mod course;
 mod explore;
 mod faults;
 mod frames;
@@ -14,6 +15,7 @@ mod link;
 mod picture;
 mod session;
 mod url;
+mod verdicts;
 
 use kvorum_playground::Playground;
 use kvorum_playground::view::{NodeView, Summary};
