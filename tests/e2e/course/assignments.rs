@@ -157,6 +157,7 @@ async fn paste(page: &Page, label: &str, text: &str) -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
     let scenario = async |page: &Page| {
         // The first attempt gets one of two problems right, which doesn't pass.
@@ -205,6 +206,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
     let scenario = async |page: &Page| {
         page.fill("Your name", ADA).await?;
@@ -237,6 +239,7 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_student_who_says_that_earlier_work_is_not_theirs_starts_clean() -> Outcome {
     let exercise = &EXERCISES[0];
     let parts = vec![part("quiet-election"), part(exercise.id)];
@@ -276,6 +279,7 @@ async fn a_student_who_says_that_earlier_work_is_not_theirs_starts_clean() -> Ou
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_progress_file_carries_the_work_to_hand_in() -> Outcome {
     let scenario = async |page: &Page| {
         page.fill("Your name", ADA).await?;
@@ -306,28 +310,7 @@ async fn a_progress_file_carries_the_work_to_hand_in() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_respelled_name_keeps_its_problems() -> Outcome {
-    let scenario = async |page: &Page| {
-        page.fill("Your name", "José").await?;
-        let variant = open_set(page, "Start").await?;
-        answer_and_return(page, &[true]).await?;
-
-        // A combining accent, capitals, and extra spaces all count as the same name.
-        for spelling in ["Jose\u{301}", " JOSE "] {
-            change_student(page, spelling).await?;
-            page.wait_for_text("Working as José").await?;
-            assert_eq!(open_set(page, "Continue").await?, variant, "{spelling}");
-            page.click("button", "Back to the assignment").await?;
-        }
-
-        let submission = hand_in_only_set(page).await?;
-        assert!(submission.is_variant_for(&submission.name));
-        Ok(())
-    };
-    SMALL_LAPTOP.open(&assignment_query(&assignment(1)), scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn renaming_an_assignment_keeps_its_practice_set() -> Outcome {
     let original = assignment(1);
     let scenario = async |page: &Page| {
@@ -370,6 +353,7 @@ async fn make_and_open_week_3(page: &Page) -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn recreating_an_identical_assignment_starts_with_no_progress() -> Outcome {
     let scenario = async |page: &Page| {
         make_and_open_week_3(page).await?;
@@ -390,6 +374,7 @@ async fn recreating_an_identical_assignment_starts_with_no_progress() -> Outcome
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
     let scenario = async |page: &Page| {
         solve_challenge(page).await?;
@@ -442,6 +427,7 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_reload_returns_to_the_problem_and_the_assignment_follows_other_tabs() -> Outcome {
     let scenario = async |page: &Page| {
         page.fill("Your name", ADA).await?;

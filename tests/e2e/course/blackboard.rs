@@ -4,6 +4,7 @@ use driver::{Outcome, Window};
 use thirtyfour::Key;
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn figure_8_opens_from_explore_and_its_ending_survives_a_reload() -> Outcome {
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
@@ -58,6 +59,7 @@ async fn typed_logs_are_analyzed_and_loaded_into_a_cluster_for_a_manual_election
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_example_replaces_the_typed_logs_until_the_user_goes_back_to_them() -> Outcome {
     Window::LAPTOP
         .open("?paused&logs=5+6+7/5+8/5+8", async |page| {
@@ -77,6 +79,7 @@ async fn an_example_replaces_the_typed_logs_until_the_user_goes_back_to_them() -
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_projector_window_has_no_empty_panel_below_the_blackboard() -> Outcome {
     Window::LAPTOP
         .open("?logs=5+6+7/5+8/5+8", async |page| {

@@ -81,6 +81,7 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_locked_exercise_is_solved_by_keyboard_and_the_students_program_is_handed_in() -> Outcome
 {
     const MISSING_LINES: [&str; 2] = [
@@ -159,6 +160,7 @@ async fn a_locked_exercise_is_solved_by_keyboard_and_the_students_program_is_han
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_small_screen_shows_the_wrong_line_and_the_contradicting_facts_together() -> Outcome {
     /// Checks that a marked line and some facts exist, and that all of them are scrolled into view.
     const IS_IN_SIGHT: &str = "const editor = document.querySelector('code-editor'),

@@ -68,6 +68,7 @@ async fn click_first(page: &Page, selector: &str) -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_students_answers_open_from_a_common_misconception_or_from_their_result() -> Outcome {
     let scenario = async |page: &Page| {
         drop_submissions(page).await?;
@@ -125,6 +126,7 @@ async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn points_and_acceptances_survive_a_reload_without_storing_students_work() -> Outcome {
     let scenario = async |page: &Page| {
         drop_submissions(page).await?;
@@ -150,6 +152,7 @@ async fn points_and_acceptances_survive_a_reload_without_storing_students_work()
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn grades_are_scaled_and_the_teacher_decides_about_other_points_and_existing_grades()
 -> Outcome {
     let scenario = async |page: &Page| {
@@ -180,6 +183,7 @@ async fn grades_are_scaled_and_the_teacher_decides_about_other_points_and_existi
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
     let answer = submission("Ada", |problem| problem.key().clone());
     let scenario = async |page: &Page| {
@@ -208,6 +212,7 @@ async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_students_run_leads_back_to_the_gradebook() -> Outcome {
     let scenario = async |page: &Page| {
         page.drop_files(&[("week-3.csv", &sample_submissions_csv())]).await?;
@@ -228,6 +233,7 @@ async fn a_students_run_leads_back_to_the_gradebook() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_new_assignments_practice_set_changes_only_on_request() -> Outcome {
     let parts_once = async |page: &Page, is_ready: &dyn Fn(&Assignment) -> bool| {
         let is_ready = |link: &str| Assignment::parse(link).is_ok_and(|it| is_ready(&it));

@@ -81,6 +81,7 @@ async fn a_class_csv_gets_the_same_grades_in_the_app_as_from_kvorum_grade() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn dropped_files_are_graded_and_unreadable_ones_are_reported() -> Outcome {
     let csv = class_csv();
     let mut links = csv.split(';').filter(|cell| cell.starts_with("http:"));
@@ -104,6 +105,7 @@ async fn dropped_files_are_graded_and_unreadable_ones_are_reported() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -> Outcome {
     const DOWNLOADS: [&[&str]; 8] = [
         &["damaged-link.csv"],

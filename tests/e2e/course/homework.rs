@@ -197,6 +197,7 @@ async fn a_custom_challenge_is_built_assigned_solved_handed_in_and_graded() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn invalid_homework_links_are_rejected_without_replacing_the_cluster() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -275,6 +276,7 @@ async fn progress_can_be_imported_exported_and_deleted_after_confirmation() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_homework_dialogs_have_no_accessibility_violations() -> Outcome {
     let axe = Axe::new();
     Window::LAPTOP

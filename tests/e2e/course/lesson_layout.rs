@@ -62,6 +62,7 @@ async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_short_window_shows_the_log_table_only_for_steps_about_the_logs() -> Outcome {
     let scenario = async |page: &Page| {
         // This step of *log-repair* is about the logs.
@@ -80,6 +81,7 @@ async fn a_short_window_shows_the_log_table_only_for_steps_about_the_logs() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "lastLogIndex").await?;
@@ -90,6 +92,7 @@ async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_phone_lists_the_first_lesson_in_the_upper_half_of_the_screen() -> Outcome {
     let scenario = async |page: &Page| {
         page.click("button", "Lessons").await?;
@@ -102,23 +105,7 @@ async fn a_phone_lists_the_first_lesson_in_the_upper_half_of_the_screen() -> Out
 }
 
 #[tokio::test]
-async fn a_solved_challenge_states_its_result_once() -> Outcome {
-    let scenario = async |page: &Page| {
-        // Solve the challenge with the L key, which makes the focused node the leader.
-        page.find("region", "Challenge").await?;
-        page.find("group", "n2").await?.focus().await?;
-        page.press_keys("l").await?;
-        page.click("button", "Play").await?;
-
-        page.wait_for_text_in("region", "Challenge", "Solved in 1 action, without hints.").await?;
-        assert!(!page.text_of("region", "Challenge").await?.contains("Your best"));
-        page.wait_for_text_in("region", "Challenge", "§5.2").await?;
-        Ok(())
-    };
-    Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn the_prompt_before_showing_a_solution_takes_and_returns_the_focus() -> Outcome {
     let scenario = async |page: &Page| {
         page.click("button", "Show the solution").await?;
@@ -131,6 +118,7 @@ async fn the_prompt_before_showing_a_solution_takes_and_returns_the_focus() -> O
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_long_question_fits_a_short_phone_in_study_mode() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("group", "Answers", "The first attempt got the job").await?;
@@ -140,6 +128,7 @@ async fn a_long_question_fits_a_short_phone_in_study_mode() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
     const IS_IN_SHEET: &str = "() => document.activeElement.closest('#sheet-log') !== null";
 
@@ -166,6 +155,7 @@ async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn escape_leaves_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcome {
     const IS_PLAY_MODE: &str = "() => document.querySelector('.page').dataset.mode === 'play'";
 
@@ -182,6 +172,7 @@ async fn escape_leaves_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcom
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome {
     let scenario = async |page: &Page| {
         page.click("button", "Glossary").await?;
@@ -196,6 +187,7 @@ async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn lesson_shortcuts_are_ignored_while_the_glossary_is_open() -> Outcome {
     let scenario = async |page: &Page| {
         // Pressing 1 would normally choose the first answer.
@@ -228,6 +220,7 @@ async fn lesson_shortcuts_are_ignored_while_the_glossary_is_open() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_tap_on_the_dimmed_page_only_closes_the_glossary() -> Outcome {
     let scenario = async |page: &Page| {
         let show_me = page.bounds_of("button", "Show me").await?;

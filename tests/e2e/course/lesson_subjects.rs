@@ -27,6 +27,7 @@ fn subject_as_json(step: &LessonStep) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_subject_of_every_step_is_visible_uncovered_and_whole() -> Outcome {
     let scenario = async |page: &Page| {
         let mut problems = Vec::new();
@@ -48,6 +49,7 @@ async fn the_subject_of_every_step_is_visible_uncovered_and_whole() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_conditional_request_and_the_nodes_are_whole_in_watch_play_and_study_modes() -> Outcome {
     const STEP: usize = 8;
     let subject = json!({ "nodes": [1, 2, 3], "entries": [], "client": true, "clients": [] });
@@ -69,6 +71,7 @@ async fn a_conditional_request_and_the_nodes_are_whole_in_watch_play_and_study_m
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_first_step_shows_a_node_above_its_client_and_nothing_unexplained() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("group", "n1", "Leader").await?;
@@ -97,6 +100,7 @@ async fn the_first_step_shows_a_node_above_its_client_and_nothing_unexplained() 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn both_attempts_to_take_the_lock_can_be_read_and_the_loser_is_struck_through() -> Outcome {
     const STRIKES: &str = "return [...document.querySelectorAll('tr[data-node=\"1\"] code')]
         .filter(it => it.textContent.includes('→'))

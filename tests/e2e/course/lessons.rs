@@ -10,6 +10,7 @@ const FAST: &str = "?seed=1&speed=2000";
 
 /// Two lessons run back to back here. `crates/course/src/tests` runs all of them without a browser.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn lessons_end_in_the_same_state_as_their_scripts() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
@@ -26,6 +27,7 @@ async fn lessons_end_in_the_same_state_as_their_scripts() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn stepping_back_and_forward_in_a_lesson_reaches_the_same_state() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
@@ -70,36 +72,7 @@ async fn stepping_back_and_forward_in_a_lesson_reaches_the_same_state() -> Outco
 }
 
 #[tokio::test]
-async fn changing_the_cluster_interrupts_a_lesson_until_it_is_resumed_or_left() -> Outcome {
-    Window::LAPTOP
-        .open(FAST, async |page| {
-            let lesson = builtin_lesson("leader-lost")?;
-            open_lesson(page, &lesson.heading.title).await?;
-            finish_lesson_step(page, 1, &lesson).await?;
-
-            // Killing a node interrupts the lesson.
-            page.click_node_button(1, "Kill").await?;
-            page.wait_for_text_in("region", "Guide", "You changed this run").await?;
-            page.wait_until_gone("button", "Next").await?;
-
-            // Resuming undoes the change.
-            page.click("button", "Resume lesson").await?;
-            finish_lesson_step(page, 1, &lesson).await?;
-            page.wait_for_text_in("group", "n1", "Leader").await?;
-
-            // Choosing to keep exploring ends the lesson and keeps the change.
-            page.click("button", "Next").await?;
-            finish_lesson_step(page, 2, &lesson).await?;
-            page.click_node_button(2, "Kill").await?;
-            page.click("button", "Keep exploring").await?;
-            page.wait_until_gone("region", "Guide").await?;
-            page.wait_for_text_in("group", "n2", "Down").await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn a_lesson_that_is_interrupted_at_a_question_can_be_resumed() -> Outcome {
     let scenario = async |page: &Page| {
         page.find("group", "Answers").await?;
@@ -112,7 +85,12 @@ async fn a_lesson_that_is_interrupted_at_a_question_can_be_resumed() -> Outcome 
         page.wait_for_focus("group", "Answers").await?;
         page.wait_for_text_in("group", "n2", "Follower").await?;
         page.click("button", "None, since no log has everything").await?;
-        Ok(page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite.")).await?)
+        page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite.")).await?;
+
+        // After another interruption, the user leaves the lesson instead.
+        page.click_node_button(2, "Kill").await?;
+        page.click("button", "Keep exploring").await?;
+        Ok(page.wait_until_gone("region", "Guide").await?)
     };
     Window::LAPTOP.open("?lesson=log-repair&step=5&speed=2000&mode=watch", scenario).await
 }
@@ -186,6 +164,7 @@ async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn opening_an_embedded_lesson_in_the_full_app_keeps_its_step() -> Outcome {
     Window::LAPTOP
         .open("?embed&lesson=leader-lost&step=1&speed=2000", async |page| {
@@ -204,6 +183,7 @@ async fn opening_an_embedded_lesson_in_the_full_app_keeps_its_step() -> Outcome 
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_challenge_restricts_actions_and_remembers_the_best_solution() -> Outcome {
     Window::LAPTOP
         .open("?challenge=quiet-election&mode=watch&speed=2000", async |page| {
@@ -244,6 +224,7 @@ async fn a_challenge_restricts_actions_and_remembers_the_best_solution() -> Outc
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_lesson_step_and_a_challenge_attempt_survive_page_navigation() -> Outcome {
     Window::LAPTOP
         .open("?speed=2000&paused", async |page| {
@@ -297,6 +278,7 @@ async fn wait_for_kill_enabled(page: &Page, expected: bool) -> WebDriverResult<(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn corrupt_saved_progress_is_reported_and_the_lesson_still_starts() -> Outcome {
     Window::LAPTOP
         .open("?seed=1&speed=2000", async |page| {
@@ -395,6 +377,7 @@ const NO_STORAGE: &str = "Object.defineProperty(window, 'localStorage', { get() 
     DOMException('no', 'SecurityError') } })";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_guide_stays_closed_on_a_first_visit_with_a_query_or_without_storage() -> Outcome {
     Window::LAPTOP
         .open("?seed=1", async |page| {

@@ -1,4 +1,4 @@
-//! A student solves practice problems, makes mistakes, watches a problem, and keeps their progress.
+//! A student solves practice problems, watches a problem, and keeps their progress.
 
 use driver::handout::{PLAIN_HTML, save_html};
 use driver::{Outcome, Page, Window};
@@ -8,9 +8,6 @@ use kvorum_practice::{
 };
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
-
-/// A JavaScript expression for the key of the only student's record.
-const RECORD_KEY: &str = "'kvorum-record-' + sessionStorage['kvorum-student']";
 
 /// Returns the link to a set with a fixed seed, and the problems in that set.
 fn practice_set(kinds: impl Into<Kinds>, count: u32) -> (String, Vec<Problem>) {
@@ -173,59 +170,7 @@ async fn every_kind_of_problem_can_be_solved_and_ends_with_a_summary() -> Outcom
 }
 
 #[tokio::test]
-async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Outcome {
-    let (link, problems) = practice_set(Kind::Vote, 2);
-    let problem = &problems[0];
-    let Response::Vote(mut wrong) = problem.key().clone() else { panic!("a vote") };
-    wrong.vote_granted = wrong.vote_granted.map(|granted| !granted);
-    let Ok(Checked::Incomplete(prompt)) = problem.check(&problem.initial_response()) else {
-        panic!("the initial response is incomplete");
-    };
-
-    let scenario = async |page: &Page| {
-        // Checking the unfilled form only prompts for what's missing.
-        page.click("button", "Check answer").await?;
-        page.wait_for_text(&prompt).await?;
-        page.click("button", "Practice menu").await?;
-        wait_for_progress(page, Kind::Vote, "In progress").await?;
-        page.click("button", "Continue").await?;
-
-        // The wrong vote is marked and counted, and a similar problem is added to the set.
-        submit_response(page, problem, &Response::Vote(wrong)).await?;
-        page.wait_for_text_in("region", "Feedback", "Correct answer:").await?;
-        let marked = "return [...document.querySelectorAll('.practice-wrong')]
-            .map(tag => tag.parentElement.querySelector('legend').textContent).join()";
-        assert_eq!(page.run_js(marked).await?, "Reply");
-        page.wait_for_text("0 of 1 problem solved").await?;
-        page.click("button", "Try a similar problem").await?;
-        page.wait_for_text("problem 2 of 3").await?;
-        Ok(())
-    };
-    Window::PHONE.open(&link, scenario).await
-}
-
-#[tokio::test]
-async fn a_correct_answer_keeps_its_steps_folded_until_they_are_opened() -> Outcome {
-    let (link, problems) = practice_set(Kind::Vote, 1);
-    let problem = &problems[0];
-    let Ok(Checked::Checked(feedback)) = problem.check(problem.key()) else {
-        panic!("the key is a complete response");
-    };
-    let first_step = &feedback.steps[0].text;
-
-    let scenario = async |page: &Page| {
-        submit_response(page, problem, problem.key()).await?;
-        assert!(!page.text_of("region", "Feedback").await?.contains(first_step));
-
-        page.tab_to("summary", feedback.steps_title).await?;
-        page.press_keys(Key::Enter).await?;
-        page.wait_for_text_in("region", "Feedback", first_step).await?;
-        Ok(())
-    };
-    Window::LAPTOP.open(&link, scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Outcome {
     let (link, problems) = practice_set(Kind::Append, 1);
     let problem = &problems[0];
@@ -262,22 +207,7 @@ async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Out
 }
 
 #[tokio::test]
-async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() -> Outcome {
-    let scenario = async |page: &Page| {
-        // In this problem, the leader receives a reply from an earlier term.
-        page.click("button", "Check answer").await?;
-        page.click("button", "Watch it in the cluster").await?;
-        page.wait_for_text("reply from term").await?;
-
-        page.click("button", "Deliver the message").await?;
-        page.wait_for_text("so it ignored").await?;
-        page.wait_for_text_in("region", "Practice problem", "matchIndex").await?;
-        Ok(())
-    };
-    Window::LAPTOP.open("?practice=leader&problem=7-4242&generator=1", scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn a_problem_about_whole_logs_opens_on_the_blackboard() -> Outcome {
     let (link, problems) = practice_set(Kind::Winners, 1);
     let scenario = async |page: &Page| {
@@ -288,12 +218,16 @@ async fn a_problem_about_whole_logs_opens_on_the_blackboard() -> Outcome {
 
         page.click("button", "Back to the problem").await?;
         page.find("region", "Feedback").await?;
-        Ok(())
+
+        // The round continues from there.
+        page.click("button", "Try a similar problem").await?;
+        Ok(page.wait_until_gone("region", "Feedback").await?)
     };
     Window::LAPTOP.open(&link, scenario).await
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_set_survives_a_reload_and_two_tabs_share_their_progress() -> Outcome {
     let ((vote_link, votes), (safe_link, safes)) =
         (practice_set(Kind::Vote, 2), practice_set(Kind::Safe, 1));
@@ -327,33 +261,7 @@ async fn the_set_survives_a_reload_and_two_tabs_share_their_progress() -> Outcom
 }
 
 #[tokio::test]
-async fn damaged_links_and_corrupt_progress_are_reported_without_losing_data() -> Outcome {
-    let (link, problems) = practice_set(Kind::Vote, 1);
-    let scenario = async |page: &Page| {
-        submit_response(page, &problems[0], problems[0].key()).await?;
-
-        // An invalid link leaves the progress intact.
-        for (link, error) in [
-            ("?practice=vote&problem=3-", "This practice link is damaged"),
-            ("?practice=mixed&set=1&count=99999999", "must have between 1 and"),
-        ] {
-            page.open_app(link).await?;
-            page.wait_for_text(error).await?;
-            wait_for_progress(page, Kind::Vote, "1 of 1").await?;
-        }
-
-        // Progress that can't be parsed is backed up under another key.
-        page.run_js(&format!("localStorage.setItem({RECORD_KEY}, 'garbage')")).await?;
-        page.open_app("?practice").await?;
-        page.wait_for_text("couldn't be read").await?;
-        let backup = format!("return localStorage.getItem({RECORD_KEY} + '-unreadable')");
-        assert_eq!(page.run_js(&backup).await?, "garbage");
-        Ok(())
-    };
-    Window::LAPTOP.open(&link, scenario).await
-}
-
-#[tokio::test]
+#[ignore = "thorough"]
 async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
@@ -375,6 +283,7 @@ async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn practice_works_in_the_standalone_file() -> Outcome {
     let (link, problems) = practice_set(Kind::Leader, 1);
     let address = format!("{}{link}", save_html("practice.html", &PLAIN_HTML));

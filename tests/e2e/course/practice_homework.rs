@@ -21,6 +21,7 @@ const TYPO: &str = "Ada Okafro";
 const SET: &str = "Practice: Handle RequestVote (4 problems)";
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
     let scenario = async |teacher: &Page| {
         // The teacher assigns four RequestVote problems, after trying a number that's too large.

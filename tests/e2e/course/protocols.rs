@@ -21,6 +21,7 @@ fn window_for_searches() -> Window {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_paxos_lesson_runs_and_the_search_finds_dueling_proposers() -> Outcome {
     window_for_searches()
         .open("?seed=1", async |page| {
@@ -38,6 +39,7 @@ async fn the_paxos_lesson_runs_and_the_search_finds_dueling_proposers() -> Outco
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_protocol_lesson_ends_with_a_search_that_finds_the_protocols_weakness() -> Outcome {
     window_for_searches()
         .open("?seed=1", async |page| {
@@ -65,6 +67,7 @@ async fn a_protocol_lesson_ends_with_a_search_that_finds_the_protocols_weakness(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_protocol_comparison_matches_native_results_and_opens_their_runs() -> Outcome {
     install(&kvorum_js::JavaScript);
     Window::LAPTOP

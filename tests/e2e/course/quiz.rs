@@ -28,6 +28,7 @@ async fn answer_question(
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outcome {
     Window::LAPTOP
         .open(&format!("?speed=2000#{}", walkthrough_fragment(QUIZ)), async |page| {
@@ -73,6 +74,7 @@ async fn start_plan_part(page: &Page, part: usize) -> WebDriverResult<()> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_lecture_plan_offers_projector_mode() -> Outcome {
     const IS_PROJECTOR: &str = "() => document.querySelector('.page[data-projector]') !== null";
     Window::LAPTOP
@@ -118,6 +120,7 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_student_can_go_back_a_step_before_answering_a_question() -> Outcome {
     Window::LAPTOP
         .open("?lesson=log-on-disk&step=4&speed=2000", async |page| {
@@ -134,6 +137,7 @@ async fn a_student_can_go_back_a_step_before_answering_a_question() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_lesson_shows_the_history_only_during_the_steps_that_discuss_it() -> Outcome {
     const CHART: &str = "Scrollable chart of operations";
     Window::LAPTOP

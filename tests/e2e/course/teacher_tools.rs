@@ -14,6 +14,7 @@ use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
@@ -79,6 +80,7 @@ async fn check_gradebook(page: &Page, answer: &str, assignment: &str) -> Outcome
 
 /// Most tests show every panel, but a teacher's link opens the app in watch mode.
 #[tokio::test]
+#[ignore = "thorough"]
 async fn assignments_and_submissions_open_in_watch_mode() -> Outcome {
     let parts = vec![Part::Known(EXERCISES[0].slug())];
     let fragment = Assignment { parts, ..Assignment::default() }.to_fragment();
@@ -103,6 +105,7 @@ async fn assignments_and_submissions_open_in_watch_mode() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn exercises_are_graded_incrementally_and_their_mistakes_open_by_keyboard() -> Outcome {
     let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
     let site = Site::start_holding_files("code-engine", HoldMode::NotFound).await;

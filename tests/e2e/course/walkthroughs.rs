@@ -35,7 +35,7 @@ async fn press_after_step(page: &Page, key: Key) -> WebDriverResult<()> {
 async fn record_and_edit(page: &Page) -> Outcome {
     open_from_lessons_dialog(page, "Record a walkthrough").await?;
     page.wait_for_text_in("region", "Recording", "Do something to the cluster").await?;
-    let old_leader = page.wait_for_leader_except(&[]).await?;
+    let old_leader = page.fast_forward(page.wait_for_leader_except(&[])).await?;
     page.click("button", "Set").await?;
     page.wait_for_stored_value(old_leader, "Oslo").await?;
     page.click_node_button(old_leader, "Kill").await?;
@@ -45,7 +45,7 @@ async fn record_and_edit(page: &Page) -> Outcome {
         &format!("2 actions recorded, most recently kill n{old_leader}"),
     )
     .await?;
-    let new = page.wait_for_leader_except(&[old_leader]).await?;
+    let new = page.fast_forward(page.wait_for_leader_except(&[old_leader])).await?;
 
     // The recording survives a reload.
     page.reload().await?;
@@ -165,6 +165,7 @@ async fn a_recorded_walkthrough_plays_after_a_reload_from_its_link_and_as_a_deck
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
     let wait_for_caption = async |page: &Page, step: usize, caption: &str| {
         page.wait_until(caption, async || {
@@ -175,7 +176,7 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
     };
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
-            page.wait_for_leader_except(&[]).await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
 
             // A file that kills a nonexistent node is rejected. A valid file clears the notice.
             page.drop_files(&[("takeover.kvorum", &WALKTHROUGH.replace("kill leader", "kill n9"))])
@@ -238,6 +239,7 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_walkthrough_link_asks_before_running_a_program_and_is_rejected_if_truncated() -> Outcome
 {
     let link = walkthrough_fragment(
@@ -260,6 +262,7 @@ async fn a_walkthrough_link_asks_before_running_a_program_and_is_rejected_if_tru
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn an_assigned_walkthrough_leads_to_a_challenge_whose_attempt_can_be_handed_in() -> Outcome {
     let challenge = Part::Known(Slug::new("quiet-election").expect("a name"));
     let assignment = Assignment {
@@ -287,6 +290,7 @@ async fn an_assigned_walkthrough_leads_to_a_challenge_whose_attempt_can_be_hande
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn a_hebrew_caption_runs_right_to_left_in_the_app_and_in_a_deck() -> Outcome {
     const HEBREW: &str = "# Votes\n# A talk.\n#id votes\n#chapter talks\ncluster 3 seed 1\n\n\
         #: הצומת n1 מבקש קולות.\nwait leader\n";
@@ -295,7 +299,7 @@ async fn a_hebrew_caption_runs_right_to_left_in_the_app_and_in_a_deck() -> Outco
 
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
-            page.wait_for_leader_except(&[]).await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.drop_files(&[("votes.kvorum", HEBREW)]).await?;
             page.wait_for_text_in("region", "Guide", "מבקש קולות").await?;
             assert_eq!(page.run_js(DIRECTION).await?, "rtl");
