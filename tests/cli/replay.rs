@@ -143,10 +143,7 @@ fn text_without_checksum(text: &str) -> String {
 #[test]
 fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
     // Version 0.1.0 responded later to a request to remove a node.
-    let run = concat!(
-        env!("REPOSITORY"),
-        "/tests/recorded/0.1.0/two-branches-that-differ.kvorum"
-    );
+    let run = concat!(env!("REPOSITORY"), "/tests/recorded/0.1.0/two-branches-that-differ.kvorum");
     let warning = "replays the run differently starting at event";
 
     // The first 493 events, at least, are still the same.
@@ -164,8 +161,7 @@ fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
     assert_contains_all(&stderr, &[warning]);
 }
 
-const LEADER_KILLED: &str =
-    concat!(env!("REPOSITORY"), "/tests/observed/leader_killed.trace");
+const LEADER_KILLED: &str = concat!(env!("REPOSITORY"), "/tests/observed/leader_killed.trace");
 const TWO_LEADERS: &str = concat!(env!("REPOSITORY"), "/tests/observed/two_leaders.trace");
 
 #[test]

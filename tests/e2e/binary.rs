@@ -7,7 +7,7 @@ use driver::{KvorumServer, files};
 /// Returns a command that hasn't been started yet, so that a test can adjust it first.
 pub(crate) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum-tested"));
-    command.args(arguments);
+    command.args(arguments).current_dir(env!("REPOSITORY"));
     command
 }
 

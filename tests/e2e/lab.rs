@@ -16,6 +16,7 @@ const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum-tested");
 
 /// This is a single test because each build of the module takes seconds.
 #[tokio::test]
+#[ignore = "needs Go"]
 async fn a_lab_is_rebuilt_on_edits_and_its_module_runs_on_a_static_site() -> Outcome {
     let lab = Lab::serve(KVORUM, "fixed-leader", "page", &[]).await;
     let site = Site::start().await;
@@ -117,6 +118,7 @@ async fn download_text(page: &Page, button: &str) -> WebDriverResult<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs Go"]
 async fn a_search_finds_a_double_vote_in_a_lab_and_shows_it_in_the_source() -> Outcome {
     // Delete the check that the node hasn't voted yet.
     let double_vote_bug = ["raft1/calls.go", " && rf.votedFor == -1", ""];

@@ -8,6 +8,9 @@
 //! - `CHROMIUM` and `CHROMEDRIVER` are the paths to the browser and its driver.
 //! - `KVORUM_AXE` is the path to the axe-core script.
 //!
+//! CI runs only the main scenarios. Mark any other test with `#[ignore = "thorough"]`, which leaves
+//! it to a step such as `cargo xtask test e2e-course`.
+//!
 //! Everything else, including the web server, runs inside the test process.
 
 mod binary;
@@ -21,3 +24,4 @@ mod looks;
 mod monkey;
 mod page;
 mod runs;
+mod trunk;

@@ -62,7 +62,8 @@ fn the_library_reference_quotes_the_example_program() {
 /// Runs one of the programs in `examples/`, and returns what it printed.
 fn example_output(name: &str) -> String {
     // Cargo puts examples in a folder next to the binaries.
-    let example = Path::new(env!("CARGO_BIN_EXE_kvorum-tested")).with_file_name("examples").join(name);
+    let example =
+        Path::new(env!("CARGO_BIN_EXE_kvorum-tested")).with_file_name("examples").join(name);
 
     let output = Command::new(example).output().expect("Run `cargo build --examples` first.");
 

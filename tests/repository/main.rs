@@ -15,3 +15,4 @@ mod playground;
 mod protocol_version;
 mod shell_commands;
 mod source;
+mod unreached_tests;

@@ -46,12 +46,11 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the playground tests, which need only Rust and Chrome. Use `test extended` for the other
-    /// checks
+    /// Run the main tests, which need only Rust and Chrome. Use `test extended` for the other checks
     #[command(after_help = test::list_of_steps())]
     Test {
-        /// The suites (`extended` or `thorough`), steps, or test targets to run. Any other word
-        /// filters tests by name, as in `e2e a_partition`
+        /// The suites (`extended` or `thorough`) or steps to run. Any other word filters tests by
+        /// name, as in `e2e a_partition`
         names: Vec<String>,
         /// Skip this step
         #[arg(long, value_name = "STEP")]
@@ -100,7 +99,7 @@ enum Command {
         /// target/against.json instead
         #[arg(long, value_name = "REVISION")]
         against: Option<String>,
-        /// Compare only the browser app, which avoids building the CLI and tests for both versions
+        /// Compare only the browser app, which avoids building the CLI for both versions
         #[arg(long, requires = "against")]
         page: bool,
     },

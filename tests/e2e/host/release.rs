@@ -1,10 +1,11 @@
 //! Tests the release archives, and the version and licenses that the app shows.
 
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::{env, fs};
 
-use driver::{KvorumServer, Outcome, Window, files};
+use driver::{KvorumServer, Outcome, Window};
 use kvorum_server_protocol::{FromParticipant, LIMITS, ToParticipant, add, read, split, write};
 use tempfile::TempDir;
 use test_server::Client;
@@ -70,7 +71,10 @@ async fn the_linux_archive_can_host_a_class_with_nothing_else_installed() -> Out
     let folder = TempDir::new()?;
     let destination = folder.path().to_owned();
     let unpack = move || {
-        pack_release(&files::binaries_folder(), None, &destination);
+        let programs = TempDir::new().expect("a folder for the binary");
+        symlink(env!("CARGO_BIN_EXE_kvorum-tested"), programs.path().join("kvorum"))
+            .expect("a link");
+        pack_release(programs.path(), None, &destination);
         run_successfully(
             Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&destination),
         );

@@ -22,7 +22,7 @@
 //! Some claims are tested elsewhere:
 //!
 //! - The five properties in Figure 3 are verified by the checkers in `crates/sim/src/check`, which
-//!   `tests/library/swarm.rs` uses, and by `crates/sim/tests/world/exploration`.
+//!   `tests/library/swarm.rs` uses, and by `tests/world/exploration`.
 //! - Figures 7, 8, and 10, split votes, lost responses, and clock drift have scripts in
 //!   `tests/data/scripts`.
 //! - Session expiration (thesis 6.3) is tested in `crates/raft/src/store/tests.rs`.

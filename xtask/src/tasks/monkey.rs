@@ -8,7 +8,7 @@ use anyhow::Result;
 
 use crate::app::build::build_release;
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::{chromium_test, measurement_arguments};
+use crate::tasks::test::commands::{Set, chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
 /// Where the monkey test's input comes from.
@@ -35,7 +35,7 @@ pub(crate) fn run(root: &Path, no_build: bool, input: &Input) -> Result<()> {
     }
 
     steps.run("run the monkey test", || {
-        let mut command = chromium_test(&toolbox, &browser)?;
+        let mut command = chromium_test(&toolbox, &browser, Set::Commands)?;
         command.args(measurement_arguments("monkey"));
         set_input_variables(&mut command, input)?;
         run_command(&mut command)

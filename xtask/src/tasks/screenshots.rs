@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 
 use crate::app::build::build_release;
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::{chromium_test, measurement_arguments};
+use crate::tasks::test::commands::{Set, chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
 /// The screenshots that the manual uses, by their names in `target/screenshots/` and in `docs/`.
@@ -40,14 +40,15 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
 
     if accept {
         steps.run("update the reference screenshots in tests/data/pictures/", || {
-            let mut command = chromium_test(&toolbox, &browser)?;
-            command.args(["--test", "e2e", "--", "known_states_look", "--nocapture"]);
+            let mut command = chromium_test(&toolbox, &browser, Set::Commands)?;
+            command.args(["--test", "e2e", "--", "known_states_look"]);
+            command.args(["--include-ignored", "--nocapture"]);
             run_command(command.env("KVORUM_ACCEPT", "yes"))
         })?;
     } else {
         let folder = root.join("target/screenshots");
         steps.run("save screenshots to target/screenshots/ and docs/", || {
-            let mut command = chromium_test(&toolbox, &browser)?;
+            let mut command = chromium_test(&toolbox, &browser, Set::Commands)?;
             command.args(measurement_arguments("screenshots")).env("KVORUM_PICTURES", &folder);
             run_command(command.env("ETCD", toolbox.find_executable("etcd")?))?;
             copy_to_docs(&folder, &root.join("docs"))

@@ -4,6 +4,8 @@ use super::tool::{CrateOptions, Source, Tool};
 
 /// The version that Kvorum installs. `Trunk.toml` allows others too.
 const TRUNK: &str = "0.22.1";
+/// The oldest version that `Trunk.toml` allows. CI uses it because conda-forge has built it.
+const OLDEST_TRUNK: &str = "0.21.14";
 /// This version has to be able to read the Rust compiler's output. `Trunk.toml` repeats it for
 /// people who run Trunk by hand.
 const BINARYEN: &str = "132.0.0";
@@ -32,6 +34,11 @@ const STYLELINT_RULES: &str = "41.1.0";
 pub(crate) fn trunk() -> Tool {
     let options = CrateOptions { build_time: "about four minutes", on_conda_forge: false };
     Tool::new("trunk", TRUNK, Source::CratesIo(options))
+}
+
+pub(crate) fn oldest_trunk() -> Tool {
+    let options = CrateOptions { build_time: "about four minutes", on_conda_forge: true };
+    Tool { is_second_version: true, ..Tool::new("trunk", OLDEST_TRUNK, Source::CratesIo(options)) }
 }
 
 /// Binaryen's `wasm-opt`, which shrinks the app's release build.
@@ -95,7 +102,8 @@ pub(crate) fn etcd() -> Tool {
 /// etcd 3.5, which comes from Debian 13 ("trixie") because Debian 12 has version 3.4.
 pub(crate) fn etcd_3_5() -> Tool {
     let release = "trixie";
-    Tool { version: release.to_owned(), source: Source::DebianRelease(release), ..etcd() }
+    let source = Source::DebianRelease(release);
+    Tool { version: release.to_owned(), source, is_second_version: true, ..etcd() }
 }
 
 /// etcd's own client, which the tests use to check what was written.
@@ -106,8 +114,11 @@ pub(crate) fn etcdctl() -> Tool {
 /// Describes a tool from Debian, whose version can't be pinned. Any version on the `PATH` will do,
 /// so we only check that `--version` prints the program's name.
 fn debian_tool(package: &'static str, program: &'static str) -> Tool {
-    let version = "debian".to_owned();
-    Tool { package, version, program, version_word: program.to_owned(), source: Source::Debian }
+    Tool {
+        program,
+        version_word: program.to_owned(),
+        ..Tool::new(package, "debian", Source::Debian)
+    }
 }
 
 /// The Go toolchain, which builds the labs that the tests use.
@@ -149,6 +160,13 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn trunk_toml_allows_the_oldest_trunk_and_none_before_it() {
+        let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
+
+        assert!(text.contains(&format!("trunk-version = \">={OLDEST_TRUNK}\"")), "{text}");
+    }
 
     #[test]
     fn trunk_toml_pins_the_same_binaryen_version() {

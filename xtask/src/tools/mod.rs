@@ -30,7 +30,7 @@ use serde_json::Value;
 
 pub(crate) use self::catalog::{
     axe, cargo_deny, eslint_packages, etcd, etcd_3_5, etcdctl, geckodriver, go, linters,
-    stylelint_rules, wasm_pack, yew_fmt,
+    oldest_trunk, stylelint_rules, wasm_pack, yew_fmt,
 };
 pub use self::catalog::{esbuild, wasm_opt};
 pub use self::rust::WASM_TARGET;

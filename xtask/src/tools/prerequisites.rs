@@ -35,9 +35,13 @@ pub(crate) enum Prerequisite {
     Font,
     /// A system on which Kvorum can control processes.
     Unix,
-    /// A third-party file that the user has to download. The fields are its path within the
-    /// repository and a description of what to download.
-    File(String, &'static str),
+    /// A third-party file that the user has to download from `origin`. `path` is the value of
+    /// `variable`, and is relative to the repository.
+    File {
+        variable: &'static str,
+        path: Option<String>,
+        origin: &'static str,
+    },
 }
 
 enum Availability {
@@ -261,7 +265,6 @@ impl Prerequisite {
     fn name(&self) -> &str {
         match self {
             Self::Rust(part) => part.name(),
-            Self::Tool(tool) if tool.is_second_version() => "etcd 3.5",
             Self::Tool(tool) => tool.package,
             Self::System(_, package) => package.name,
             Self::Bindgen => "wasm-bindgen",
@@ -269,7 +272,7 @@ impl Prerequisite {
             Self::OtherBrowsers => "Firefox and WebKit",
             Self::Font => system::LIBERATION_SANS.name,
             Self::Unix => "Unix",
-            Self::File(path, _) => path,
+            Self::File { variable, .. } => variable,
         }
     }
 
@@ -329,11 +332,12 @@ impl Prerequisite {
                     .to_owned(),
             ),
 
-            Self::File(path, _) if root.join(path).exists() => Availability::Present,
-            Self::File(path, origin) => Availability::Missing(format!(
-                "{} is missing. Download {origin} to that path.",
-                root.join(path).display()
-            )),
+            Self::File { path: Some(path), .. } if root.join(path).exists() => {
+                Availability::Present
+            }
+            Self::File { variable, origin, .. } => {
+                Availability::Missing(format!("Download {origin}, and set {variable} to its path."))
+            }
         })
     }
 
@@ -349,7 +353,7 @@ impl Prerequisite {
             Self::Browser => browser::install(toolbox, &log),
             Self::OtherBrowsers => install_system_package(&system::OTHER_BROWSERS, &log),
             Self::Font => install_system_package(&system::LIBERATION_SANS, &log),
-            Self::Unix | Self::File(..) => unreachable!("they are never installable"),
+            Self::Unix | Self::File { .. } => unreachable!("they are never installable"),
         };
 
         let Err(error) = result else { return Availability::Present };
@@ -424,8 +428,13 @@ mod tests {
     #[test]
     fn a_missing_file_blocks_only_its_own_task_and_that_tasks_tools_are_not_installed() {
         let root = crate::repository().unwrap();
-        let existing_file = Prerequisite::File("Cargo.toml".to_owned(), "that file");
-        let missing_file = Prerequisite::File("absent".to_owned(), "that file");
+        let file = |path: &str| Prerequisite::File {
+            variable: "FILE",
+            path: Some(path.to_owned()),
+            origin: "that file",
+        };
+        let existing_file = file("Cargo.toml");
+        let missing_file = file("absent");
         let tool = Prerequisite::Tool(Tool {
             version: "none".to_owned(),
             program: "none",
@@ -439,9 +448,7 @@ mod tests {
             install_for_tasks(&root, &tasks, |index, _| blocked_tasks.borrow_mut().push(index))
                 .unwrap();
 
-        let missing_path = root.join("absent");
-        let obstacle =
-            format!("{} is missing. Download that file to that path.", missing_path.display());
+        let obstacle = "Download that file, and set FILE to its path.".to_owned();
         assert_eq!(obstacles, [None, Some(obstacle), None]);
         assert_eq!(blocked_tasks.into_inner(), [1]);
 

@@ -23,6 +23,9 @@ pub struct Tool {
     /// The word that `program --version` prints if it's the right version.
     pub(super) version_word: String,
     pub(crate) source: Source,
+    /// Whether this is an additional version of another tool. It's never looked for on the `PATH`
+    /// or added to it.
+    pub(super) is_second_version: bool,
 }
 
 /// Where a tool is installed from.
@@ -42,8 +45,7 @@ pub(crate) enum Source {
     /// A Debian package, in whichever version this system offers. It's unpacked rather than
     /// installed, so it doesn't need root and doesn't start a service.
     Debian,
-    /// A package from the named Debian release, which provides a second version of a tool. It's
-    /// never looked for on the `PATH` or added to it.
+    /// A package from the named Debian release.
     DebianRelease(&'static str),
 }
 
@@ -77,12 +79,13 @@ impl Tool {
             program: package,
             version_word: version.to_owned(),
             source,
+            is_second_version: false,
         }
     }
 
     /// Whether a suitable version is on the `PATH` or in Kvorum's cache.
     pub(crate) fn is_installed(&self) -> Result<bool> {
-        if !self.is_second_version() && self.is_on_path() {
+        if !self.is_second_version && self.is_on_path() {
             return Ok(true);
         }
         Ok(self.is_installed_in(&self.cache_folder()?))
@@ -106,7 +109,7 @@ impl Tool {
     /// Returns the folder to add to the `PATH` for this tool. There's none if the tool is on the
     /// `PATH` already, or if it's a second version, which would hide the first.
     pub(super) fn folder_for_path(&self) -> Result<Option<PathBuf>> {
-        if self.is_second_version() || self.is_on_path() {
+        if self.is_second_version || self.is_on_path() {
             return Ok(None);
         }
         Ok(Some(self.cache_folder()?.join(self.source.program_folder())))
@@ -132,11 +135,6 @@ impl Tool {
     pub(crate) fn is_installed_in(&self, cache_folder: &Path) -> bool {
         let file = cache_folder.join(self.source.program_folder()).join(self.program);
         file.exists() || file.with_extension(env::consts::EXE_EXTENSION).exists()
-    }
-
-    /// Whether this is an additional version of another tool, as etcd 3.5 is.
-    pub(super) fn is_second_version(&self) -> bool {
-        matches!(self.source, Source::DebianRelease(_))
     }
 
     /// Whether the user's `PATH` has a suitable version. Except for Go, it must be the pinned one.

@@ -14,6 +14,6 @@ fn an_unknown_test_argument_fails_and_lists_the_steps() {
         stderr.starts_with("error: `no-such-word` doesn't match any step or test."),
         "{stderr}"
     );
-    let e2e_row = "\n  e2e           test the release build end to end in Chromium";
+    let e2e_row = "\n  e2e           test the main scenarios end to end in Chromium";
     assert!(stderr.contains(e2e_row), "{stderr}");
 }

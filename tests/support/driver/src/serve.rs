@@ -1,9 +1,9 @@
 //! Runs a development server the way a developer would, and runs the README's `curl` commands.
 
-use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
+use std::{env, fs};
 
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
@@ -20,6 +20,14 @@ pub const GET_RESPONSE: &str = r#"{"value":"myValue"}"#;
 /// Longer than a cold build on a busy machine.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(1_200);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Returns a `cargo xtask serve` command. It uses the release build's Cargo profile, because that's
+/// already compiled.
+pub fn xtask_serve(options: &[&str]) -> Command {
+    let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command.args(["xtask", "serve", "--cargo-profile", "web"]).args(options);
+    command
+}
 
 /// A running development server. Dropping this stops it and its child processes.
 pub struct DevServer {

@@ -16,7 +16,7 @@ pub struct KvorumServer {
 /// Returns the path of the binary, which must already be built. Building it here would take minutes
 /// and slow down the other tests.
 fn binary() -> PathBuf {
-    let binary = binaries_folder().join("kvorum-no-app");
+    let binary = binaries_folder().join("kvorum-tested");
     assert!(binary.exists(), "`cargo xtask test e2e` builds {}", binary.display());
     binary
 }

@@ -7,7 +7,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -17,7 +16,6 @@ use super::{
     simulation_speed,
 };
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::chromium_test;
 use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, capture_output, prerequisites, run as run_command};
 
@@ -32,14 +30,14 @@ const FRAME_CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starti
 struct Version<'a> {
     /// Runs commands in this version's checkout.
     toolbox: &'a Toolbox,
-    /// Runs commands in the checkout whose tests drive the browser.
+    /// Runs commands in the current checkout, whose tests drive both apps.
     driver: &'a Toolbox,
     /// The results so far. A name can appear in several reports, once for each round.
     reports: Vec<Report>,
 }
 
 /// Measures both versions, prints the comparison, and saves it to `target/against.json`. With
-/// `is_app_only`, native speed is skipped and the current version's tests drive both apps.
+/// `is_app_only`, native speed is skipped.
 pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
     let (current, browser) =
@@ -47,9 +45,10 @@ pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> 
     let checkout = steps.run(&format!("check out {revision}"), || check_out(&current, revision))?;
     let baseline = current.with_root(checkout);
 
-    let mut versions = [&baseline, &current].map(|toolbox| {
-        let driver = if is_app_only { &current } else { toolbox };
-        Version { toolbox, driver, reports: Vec::new() }
+    let mut versions = [&baseline, &current].map(|toolbox| Version {
+        toolbox,
+        driver: &current,
+        reports: Vec::new(),
     });
     let mut sizes = Vec::new();
     for (version, title) in versions.iter().zip([revision, "the current version"]) {
@@ -135,35 +134,9 @@ fn native_speed(version: &Toolbox) -> Result<Report> {
 
 /// Runs one of [`FRAME_CASES`] on a version's compressed app.
 fn measure_frames(version: &Version, browser: &Browser, case: &str) -> Result<Report> {
-    let mut command = frames_command(version.driver, browser)?;
+    let mut command = browser_measurement(version.driver, browser, "frames")?;
     command.env("KVORUM_DIST", version.toolbox.root().join(COMPRESSED_FOLDER));
     run_benchmark(command.env("KVORUM_CASE", case))
-}
-
-/// Returns the command that runs the `frames` measurement in a checkout. The measurement has moved
-/// over time, so the command depends on the checkout's layout.
-fn frames_command(checkout: &Toolbox, browser: &Browser) -> Result<Command> {
-    // In some versions, the `bench` target is called `measure`.
-    let manifest = fs::read_to_string(checkout.root().join("Cargo.toml"))?;
-    if manifest.contains("name = \"measure\"") {
-        let mut command = chromium_test(checkout, browser)?;
-        command.args(["--quiet", "--test", "measure", "--", "frames"]);
-        return Ok(command);
-    }
-
-    // Version 0.6.0 and earlier call the folder `tests/measure`.
-    let has_bench_target =
-        ["tests/bench", "tests/measure"].iter().any(|folder| checkout.root().join(folder).exists());
-    if has_bench_target {
-        return browser_measurement(checkout, browser, "frames");
-    }
-
-    // The oldest versions have a separate test target for each measurement.
-    let mut command = checkout.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
-    // Their tests would kill only Debian's wrapper script, leaving the browser running to disturb
-    // all later measurements.
-    command.env("CHROMIUM", browser.real_executable()).env("CHROMEDRIVER", &browser.driver);
-    Ok(command)
 }
 
 /// For each result that both versions have, returns the two medians and their ratio, which is

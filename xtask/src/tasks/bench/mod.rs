@@ -16,7 +16,7 @@ use serde_json::{Map, Value};
 use crate::app::build::{RELEASE_PROFILE, build_release, is_release_outdated};
 use crate::output::steps::Steps;
 use crate::tasks::test::commands::{
-    build_examples, chromium_test, measurement_arguments, test_extended, wasm_bindgen_test,
+    Set, build_examples, chromium_test, measurement_arguments, test_extended, wasm_bindgen_test,
 };
 use crate::tools::browser::Browser;
 use crate::tools::workspace_tools::WorkspaceTool;
@@ -309,7 +309,7 @@ fn commit_throughput(toolbox: &Toolbox) -> Result<Report> {
 /// Measures the Go lab in `folder`, both natively (`crates/lab/examples/measure.rs`) and in the app
 /// (`tests/bench/lab.rs`). The test profile is enough, because the time is spent in the lab's code.
 fn lab_speed(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
-    run_command(build_examples(toolbox)?.arg("--quiet"))?;
+    run_command(build_examples(toolbox, Set::Labs)?.arg("--quiet"))?;
     let example = toolbox.target_folder()?.join("debug/examples/measure");
     let mut native = toolbox.command(&example.to_string_lossy())?;
     let mut results = run_benchmark(native.arg(folder))?;
@@ -343,7 +343,7 @@ fn wasm_speed(toolbox: &Toolbox) -> Result<Report> {
 
 /// Returns the command that runs one of the browser measurements in `tests/bench`.
 fn browser_measurement(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
-    let mut command = chromium_test(toolbox, browser)?;
+    let mut command = chromium_test(toolbox, browser, Set::Labs)?;
     command.args(measurement_arguments(name));
     Ok(command)
 }

@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::sets::Set;
+pub(crate) use super::sets::Set;
 use crate::app::build::cargo_for_app;
 use crate::tasks::serve::{PREBUILT_BINARIES_ENV_VAR, running_copy};
 use crate::tools::browser::{Browser, DRIVER_DOWNLOADER};
@@ -29,16 +29,16 @@ pub(super) enum Compiler {
 /// Returns the `cargo test` command for a set's packages.
 pub(super) fn test(toolbox: &Toolbox, set: Set, compiler: Compiler) -> Result<Command> {
     let mut command = toolbox.cargo(&["test", "--locked"])?;
-    command.args(set.package_arguments());
+    command.args(set.cargo_arguments());
     match compiler {
         Compiler::Rustc => Ok(command),
         Compiler::Clippy => with_clippy(toolbox, command),
     }
 }
 
-/// Returns the `cargo test` command for the extended set's packages.
+/// Returns the `cargo test` command for the packages that test and measure the `kvorum` command.
 pub(crate) fn test_extended(toolbox: &Toolbox) -> Result<Command> {
-    test(toolbox, Set::Extended, Compiler::Clippy)
+    test(toolbox, Set::Commands, Compiler::Clippy)
 }
 
 /// Returns the `cargo test` command for xtask and its tools. It uses xtask's own build folder,
@@ -52,12 +52,12 @@ pub(super) fn test_xtask(toolbox: &Toolbox) -> Result<Command> {
     with_clippy(toolbox, workspace_tools::cargo(toolbox, "test")?)
 }
 
-/// Returns the `cargo test` command for the browser driver downloader. It's based on the extended
-/// set, which has already compiled all of its dependencies except for TLS.
+/// Returns the `cargo test` command for the browser driver downloader. It uses the same build
+/// folder and features as the command that runs the downloader.
 pub(super) fn test_downloader(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = test_extended(toolbox)?;
-    command.args(["--features", &format!("{DRIVER_DOWNLOADER}/download")]);
-    Ok(command)
+    let mut command = toolbox.cargo(&["test", "--locked", "--profile", "chores"])?;
+    command.args(["--package", DRIVER_DOWNLOADER, "--features", "download"]);
+    with_clippy(toolbox, command)
 }
 
 /// Returns the command that builds the tools that have no tests, so that they get linted too.
@@ -67,11 +67,11 @@ pub(super) fn build_untested_tools(toolbox: &Toolbox) -> Result<Command> {
     with_clippy(toolbox, command)
 }
 
-/// Returns the command that builds the example programs, which some tests start as nodes. `cargo
-/// test` doesn't build them when it's given specific targets.
-pub(crate) fn build_examples(toolbox: &Toolbox) -> Result<Command> {
+/// Returns the command that builds a set's example programs, which some tests start. `cargo test`
+/// doesn't build them when it's given specific targets.
+pub(crate) fn build_examples(toolbox: &Toolbox, set: Set) -> Result<Command> {
     let mut command = toolbox.cargo(&["build", "--locked", "--examples"])?;
-    command.args(Set::Extended.package_arguments());
+    command.args(set.cargo_arguments());
     with_clippy(toolbox, command)
 }
 
@@ -145,27 +145,31 @@ pub(crate) fn measurement_arguments(name: &str) -> [&str; 5] {
 
 /// Builds the programs that the end-to-end tests start, and returns their `cargo test` command.
 pub(super) fn end_to_end_test(toolbox: &Toolbox) -> Result<Command> {
-    run_command(build_examples(toolbox)?.arg("--quiet"))?;
+    run_command(build_examples(toolbox, Set::Commands)?.arg("--quiet"))?;
 
-    // Building these test targets also builds `dev-server` and `js-engine`, which saves
-    // `cargo xtask serve` from building them during the tests.
-    for (set, name) in [(Set::Playground, "server"), (Set::Extended, "programs")] {
-        run_command(
-            test(toolbox, set, Compiler::Clippy)?.args(["--test", name, "--no-run", "--quiet"]),
-        )?;
+    // Building these test targets also builds `dev-server`, `js-engine`, and `kvorum-no-app`, which
+    // saves `cargo xtask serve` from building them during the tests.
+    let builds = [
+        (Set::Crates, &["--test=server"][..]),
+        (Set::Commands, &["--test=programs", "--test=server"]),
+    ];
+    for (set, targets) in builds {
+        let mut build = test(toolbox, set, Compiler::Clippy)?;
+        run_command(build.args(targets).args(["--no-run", "--quiet"]))?;
     }
 
-    let mut command = chromium_test(toolbox, &Browser::for_many_pages()?)?;
-    command
-        .env("ETCD", toolbox.find_executable("etcd")?)
-        .env("ETCDCTL", toolbox.find_executable("etcdctl")?);
+    let mut command = chromium_test(toolbox, &Browser::for_many_pages()?, Set::Commands)?;
+    command.args(["--test", "e2e"]);
+    command.env("ETCD", toolbox.find_executable("etcd")?);
+    command.env("ETCDCTL", toolbox.find_executable("etcdctl")?);
     Ok(command)
 }
 
-/// Returns a `cargo test` command whose tests can open the release build in Firefox and WebKit.
+/// Returns the command that tests the release build in Firefox and WebKit.
 pub(super) fn firefox_and_webkit_test(toolbox: &Toolbox) -> Result<Command> {
     let browsers = OtherBrowsers::require()?;
-    let mut command = release_app_test(toolbox)?;
+    let mut command = release_app_test(toolbox, Set::Labs)?;
+    command.args(["--test", "browsers"]);
     command
         .env("FIREFOX", &browsers.firefox)
         .env("GECKODRIVER", toolbox.find_executable("geckodriver")?);
@@ -174,13 +178,9 @@ pub(super) fn firefox_and_webkit_test(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
-/// Builds the server, and returns a `cargo test` command whose tests can open the release build in
-/// Chromium.
-pub(crate) fn chromium_test(toolbox: &Toolbox, browser: &Browser) -> Result<Command> {
-    // Building the server's tests also builds its binary, with the features that all tests share.
-    run_command(test_extended(toolbox)?.args(["--test", "server", "--no-run", "--quiet"]))?;
-
-    let mut command = release_app_test(toolbox)?;
+/// Returns a `cargo test` command whose tests can open the release build in Chromium.
+pub(crate) fn chromium_test(toolbox: &Toolbox, browser: &Browser, set: Set) -> Result<Command> {
+    let mut command = release_app_test(toolbox, set)?;
     command.env("CHROMIUM", &browser.executable).env("CHROMEDRIVER", &browser.driver);
     command.env("KVORUM_AXE", axe().cached_program()?);
     Ok(command)
@@ -188,8 +188,8 @@ pub(crate) fn chromium_test(toolbox: &Toolbox, browser: &Browser) -> Result<Comm
 
 /// Returns a `cargo test` command that tells its tests where to find the release build of the app
 /// and the binaries.
-fn release_app_test(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = test_extended(toolbox)?;
+fn release_app_test(toolbox: &Toolbox, set: Set) -> Result<Command> {
+    let mut command = test(toolbox, set, Compiler::Clippy)?;
     command.env(PREBUILT_BINARIES_ENV_VAR, toolbox.target_folder()?.join("debug"));
     // A failing test prints what the page shows. A backtrace would only bury that under the
     // driver's calls.

@@ -1,5 +1,5 @@
-//! Captures a step's output. All of it goes to a log file, while the terminal shows only progress
-//! and failures.
+//! Captures a step's output. All of it goes to a log file, while the terminal shows only progress,
+//! and the output of the commands that fail.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -9,49 +9,50 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result};
 
-use super::failures::{self, Failure, parse_failed_test};
-use super::step::Step;
 use crate::output::prefix::{for_each_line, force_progress_bar, parse_progress, visible_text};
 
 /// The minimum time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
-/// The middle of a longer message is omitted.
-const MAX_MESSAGE_LINES: usize = 40;
+/// The middle of a longer report is omitted.
+const MAX_REPORT_LINES: usize = 200;
 const MAX_LINE_CHARS: usize = 500;
 
+/// The lines that start with one of these say only that all is well so far.
+const ROUTINE_PREFIXES: [&str; 6] =
+    ["Compiling ", "Checking ", "Download", "Running ", "running ", "test result: ok."];
+
 pub(super) struct StepLog {
-    step: Step,
+    name: &'static str,
     path: PathBuf,
     file: File,
-    lines: Vec<String>,
+    /// Everything that was printed, apart from the routine lines.
+    notable_lines: Vec<String>,
     passed_tests: u64,
     progress_shown_at: Instant,
 }
 
 impl StepLog {
-    pub(super) fn create(step: Step, folder: &Path) -> Result<Self> {
-        let path = folder.join(format!("{}.log", step.name()));
+    pub(super) fn create(name: &'static str, folder: &Path) -> Result<Self> {
+        let path = folder.join(format!("{name}.log"));
         let file = fs::create_dir_all(folder)
             .and_then(|()| File::create(&path))
             .with_context(|| format!("Couldn't write {}.", path.display()))?;
-        Ok(Self {
-            step,
-            path,
-            file,
-            lines: Vec::new(),
-            passed_tests: 0,
-            progress_shown_at: Instant::now(),
-        })
+        let progress_shown_at = Instant::now();
+        Ok(Self { name, path, file, notable_lines: Vec::new(), passed_tests: 0, progress_shown_at })
     }
 
     /// Prints a line to the terminal, labeled with the step's name.
     pub(super) fn print(&self, line: &str) {
-        println!("[{}] {line}", self.step.name());
+        println!("[{}] {line}", self.name);
+    }
+
+    pub(super) fn passed_tests(&self) -> u64 {
+        self.passed_tests
     }
 
     /// Runs a command to completion and logs its output.
     pub(super) fn run(&mut self, command: &mut Command) -> Result<()> {
-        // We parse Cargo's output, so the user's settings mustn't hide or color any of it.
+        // We read Cargo's output, so the user's settings mustn't hide or color any of it.
         command
             .env("CARGO_TERM_COLOR", "never")
             .env("CARGO_TERM_QUIET", "false")
@@ -59,11 +60,11 @@ impl StepLog {
         for_each_line(force_progress_bar(command), |line| self.record(line))
     }
 
-    /// Like [`Self::run`], but also returns the lines that the command wrote to stdout and stderr.
-    pub(super) fn output(&mut self, command: &mut Command) -> Result<&[String]> {
-        let start = self.lines.len();
-        self.run(command)?;
-        Ok(&self.lines[start..])
+    /// Whether Cargo has printed the line that it adds for each target with warnings, even a cached
+    /// one.
+    pub(super) fn has_warnings(&self) -> bool {
+        let mut lines = self.notable_lines.iter();
+        lines.any(|line| line.starts_with("warning: `") && line.contains(" generated "))
     }
 
     /// Logs a line of output, and tells the user about any progress, failure, or slow test in it.
@@ -73,18 +74,22 @@ impl StepLog {
         }
 
         let line = visible_text(line);
-        if let Some(test) = parse_failed_test(line) {
-            self.print(&format!("FAILED {test}"));
-        } else if line.ends_with(" ... ok") {
-            self.passed_tests += 1;
-            self.show_progress(&format!("tests passed: {}", self.passed_tests));
-        } else if line.starts_with("test ") && line.contains(" has been running for ") {
-            self.print(line);
-        }
-
         // A problem with the log file shouldn't fail the step.
         let _ = writeln!(self.file, "{line}");
-        self.lines.push(line.to_owned());
+
+        let is_routine = ROUTINE_PREFIXES.iter().any(|it| line.trim_start().starts_with(it));
+        let test_status = line.strip_prefix("test ").and_then(|it| it.rsplit_once(" ... "));
+        match test_status {
+            Some((_, "ok")) => {
+                self.passed_tests += 1;
+                self.show_progress(&format!("tests passed: {}", self.passed_tests));
+            }
+            Some((_, status)) if status.starts_with("ignored") => {}
+            Some(_) => self.print(line),
+            None if line.contains(" has been running for ") => self.print(line),
+            None if is_routine || line.is_empty() => {}
+            None => self.notable_lines.push(line.to_owned()),
+        }
     }
 
     /// Prints `text` unless progress was shown recently.
@@ -95,38 +100,27 @@ impl StepLog {
         }
     }
 
-    /// Explains why the step failed by quoting each failed test's message. If no test failed, it
-    /// quotes `error` and the tools' diagnostics instead.
+    /// Explains why the step failed, by quoting `error` and the tools' output.
     pub(super) fn failure_report(&self, error: &Error) -> String {
-        let failures = failures::parse(&self.lines);
-
-        let mut report = Vec::new();
-        if failures.is_empty() {
-            report.push(format!("{error:#}"));
-            report.extend(excerpt(&failures::diagnostics(&self.lines)));
-        }
-        for Failure { test, message } in failures {
-            report.push(test);
-            report.extend(excerpt(&message));
-        }
-
-        if !self.lines.is_empty() {
+        let mut report = vec![format!("{error:#}")];
+        if !self.notable_lines.is_empty() {
+            report.extend(excerpt(&self.notable_lines));
             report.push(format!("The full output is in {}", self.path.display()));
         }
         report.join("\n")
     }
 }
 
-/// Indents a message, and shortens it to fit a screen.
-fn excerpt(message: &[String]) -> Vec<String> {
+/// Indents output, and shortens it to a few screens.
+fn excerpt(output: &[String]) -> Vec<String> {
     let indent_and_truncate = |line: &String| match line.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("    {}…", &line[..end]),
         None => format!("    {line}"),
     };
-    let mut lines: Vec<_> = message.iter().map(indent_and_truncate).collect();
+    let mut lines: Vec<_> = output.iter().map(indent_and_truncate).collect();
 
-    if lines.len() > MAX_MESSAGE_LINES {
-        let middle = MAX_MESSAGE_LINES / 2..lines.len() - MAX_MESSAGE_LINES / 2;
+    if lines.len() > MAX_REPORT_LINES {
+        let middle = MAX_REPORT_LINES / 2..lines.len() - MAX_REPORT_LINES / 2;
         let gap = format!("    … lines omitted: {}", middle.len());
         lines.splice(middle, [gap]);
     }
@@ -135,32 +129,49 @@ fn excerpt(message: &[String]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use anyhow::anyhow;
+
     use super::*;
+
+    fn log_of(output: &str, folder: &Path) -> StepLog {
+        let mut log = StepLog::create("sample", folder).unwrap();
+        output.lines().for_each(|line| log.record(line));
+        log
+    }
 
     #[test]
     fn an_excerpt_omits_middle_lines_and_truncates_long_ones() {
-        // There are 99 numbered lines, and then a very long one with multibyte characters.
-        let mut message: Vec<_> = (1..100).map(|number| number.to_string()).collect();
-        message.push("é".repeat(2_000));
+        // There are 259 numbered lines, and then a very long one with multibyte characters.
+        let mut output: Vec<_> = (1..260).map(|number| number.to_string()).collect();
+        output.push("é".repeat(2_000));
 
-        let lines = excerpt(&message);
+        let lines = excerpt(&output);
 
-        // The first 20 and the last 20 remain.
-        assert_eq!(lines[19..22], ["    20", "    … lines omitted: 60", "    81"]);
-        assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_CHARS))]);
+        // The first 100 and the last 100 remain.
+        assert_eq!(lines[99..102], ["    100", "    … lines omitted: 60", "    161"]);
+        assert_eq!(lines[200..], [format!("    {}…", "é".repeat(MAX_LINE_CHARS))]);
     }
 
-    #[cfg(unix)]
     #[test]
-    fn the_report_shows_a_tools_error_and_the_log_file_keeps_all_output() {
+    fn the_report_quotes_only_the_failure_and_the_log_file_keeps_all_output() {
         let folder = tempfile::tempdir().unwrap();
-        let mut log = StepLog::create(Step::Clippy, folder.path()).unwrap();
-        let script = "echo '   Compiling yew'; echo 'error: no such field' >&2; exit 1";
+        let output = "   Compiling yew\nrunning 3 tests\ntest a ... ok\ntest b ... FAILED\n\
+            test c ... ignored, needs Go\n\n---- b stdout ----\nno leader\n";
 
-        let error = log.run(Command::new("sh").args(["-c", script])).unwrap_err();
+        let log = log_of(output, folder.path());
 
-        assert_eq!(log.failure_report(&error).lines().nth(1), Some("    error: no such field"));
-        let file = fs::read_to_string(folder.path().join("clippy.log")).unwrap();
-        assert_eq!(file, "   Compiling yew\nerror: no such field\n");
+        let report = log.failure_report(&anyhow!("Cargo failed."));
+        let expected = "Cargo failed.\n    ---- b stdout ----\n    no leader\nThe full output";
+        assert!(report.starts_with(expected), "{report}");
+        assert_eq!(log.passed_tests(), 1);
+        assert_eq!(fs::read_to_string(folder.path().join("sample.log")).unwrap(), output);
+    }
+
+    #[test]
+    fn only_a_targets_summary_of_warnings_counts_as_a_warning() {
+        let folder = tempfile::tempdir().unwrap();
+
+        assert!(!log_of("warning: spurious network error", folder.path()).has_warnings());
+        assert!(log_of("warning: `xtask` (lib) generated 1 warning", folder.path()).has_warnings());
     }
 }

@@ -1,61 +1,74 @@
-//! Divides the workspace's packages between the two test sets, playground and extended.
+//! Divides the workspace's packages into sets, each of which is tested with one Cargo command.
+//!
+//! Every command selects a whole set and `workspace-hack`. For a single package, Cargo would enable
+//! different features and recompile most dependencies.
 
+use crate::tools::browser::DRIVER_DOWNLOADER;
 use crate::tools::workspace_tools;
-
-/// None of these packages depends on a JavaScript engine, wasmtime, or TLS.
-const PLAYGROUND_PACKAGES: [&str; 19] = [
-    "kvorum-board",
-    "kvorum-course",
-    "kvorum-determinism",
-    "kvorum-handout",
-    "kvorum-server-protocol",
-    "kvorum-playground",
-    "kvorum-practice",
-    "kvorum-program",
-    "kvorum-raft",
-    "kvorum-render",
-    "kvorum-script",
-    "kvorum-search",
-    "kvorum-server",
-    "kvorum-sim",
-    "kvorum-trace",
-    "library-tests",
-    "suites",
-    "test-server",
-    "test-support",
-];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Set {
-    /// `cargo xtask test`, which needs only Rust and Chrome.
-    Playground,
-    /// `cargo xtask test extended`.
-    Extended,
+    /// Raft and the simulator. Other tests need these crates optimized, but their own unit tests
+    /// are so quick that it wouldn't pay to optimize all that code a second time.
+    Core,
+    /// The app, and the tests that span the core crates.
+    App,
+    /// The remaining crates that don't depend on a JavaScript engine or TLS.
+    Crates,
+    /// Every other package, apart from xtask's. Go labs are switched off, to leave out Wasmtime.
+    Commands,
+    /// The same packages as [`Set::Commands`], with Go labs.
+    Labs,
 }
 
-impl Set {
-    pub(super) fn of_package(name: &str) -> Self {
-        if PLAYGROUND_PACKAGES.contains(&name) { Self::Playground } else { Self::Extended }
-    }
+const CORE_PACKAGES: &[&str] =
+    &["kvorum-determinism", "kvorum-program", "kvorum-raft", "kvorum-sim"];
+const APP_PACKAGES: &[&str] = &["kvorum", "kvorum-script", "library-tests"];
+const CRATES_PACKAGES: &[&str] = &[
+    "kvorum-board",
+    "kvorum-course",
+    "kvorum-handout",
+    "kvorum-playground",
+    "kvorum-practice",
+    "kvorum-render",
+    "kvorum-search",
+    "kvorum-server",
+    "kvorum-server-protocol",
+    "kvorum-trace",
+    "test-support",
+    "world-tests",
+];
 
-    /// The Cargo arguments that select the set's packages. Every command uses the whole set,
-    /// because for a single package Cargo would enable different features and recompile most
-    /// dependencies.
-    pub(super) fn package_arguments(self) -> Vec<String> {
-        match self {
-            Self::Playground => {
-                let names = PLAYGROUND_PACKAGES.iter().chain(&["workspace-hack"]);
-                names.map(|name| format!("--package={name}")).collect()
-            }
-            Self::Extended => {
-                let exclusions = PLAYGROUND_PACKAGES
-                    .iter()
-                    .chain(&workspace_tools::PACKAGES)
-                    .map(|name| format!("--exclude={name}"));
-                ["--workspace".to_owned()].into_iter().chain(exclusions).collect()
-            }
+impl Set {
+    /// The Cargo arguments that select the set's packages and features.
+    pub(super) fn cargo_arguments(self) -> Vec<String> {
+        let mut arguments = match self {
+            Self::Core => only(CORE_PACKAGES),
+            Self::App => only(APP_PACKAGES),
+            Self::Crates => only(CRATES_PACKAGES),
+            Self::Commands | Self::Labs => remaining_packages(),
+        };
+        if self == Self::Core {
+            arguments.push("--config=xtask/unoptimized.toml".to_owned());
         }
+        // The default features are the `kvorum` command in the app's package, and Go labs.
+        if self != Self::Labs {
+            arguments.push("--no-default-features".to_owned());
+        }
+        arguments
     }
+}
+
+fn only(packages: &[&str]) -> Vec<String> {
+    packages.iter().chain(&["workspace-hack"]).map(|name| format!("--package={name}")).collect()
+}
+
+/// Selects packages by excluding the others, so that a new package is tested without being listed.
+fn remaining_packages() -> Vec<String> {
+    let tools = &workspace_tools::PACKAGES;
+    let others = [CORE_PACKAGES, APP_PACKAGES, CRATES_PACKAGES, tools, &[DRIVER_DOWNLOADER]];
+    let exclusions = others.concat().into_iter().map(|name| format!("--exclude={name}"));
+    ["--workspace".to_owned()].into_iter().chain(exclusions).collect()
 }
 
 #[cfg(test)]
@@ -79,17 +92,20 @@ mod tests {
     }
 
     #[test]
-    fn the_playground_set_and_the_backend_compile_no_heavy_libraries() {
-        let playground = dependency_tree(&Set::Playground.package_arguments());
-        let backend = dependency_tree(&split_arguments("--package=kvorum-server --edges=no-dev"));
+    fn only_the_last_sets_compile_the_heavy_libraries() {
+        let backend = split_arguments("--package=kvorum-server --edges=no-dev");
+        let light_sets = [Set::Core, Set::App, Set::Crates].map(Set::cargo_arguments);
 
-        for tree in [&playground, &backend] {
-            assert!(includes(tree, "kvorum-server"), "{tree:?}");
+        for arguments in light_sets.iter().chain([&backend]) {
+            let tree = dependency_tree(arguments);
+            assert!(includes(&tree, "kvorum-sim"), "{tree:?}");
             for heavy in ["boa_engine", "wasmtime", "rustls"] {
-                assert!(!includes(tree, heavy), "{heavy} is in {tree:?}");
+                assert!(!includes(&tree, heavy), "{arguments:?} compiles {heavy}");
             }
         }
-        assert!(!includes(&backend, "calamine"), "the backend doesn't read spreadsheets");
+        assert!(!includes(&dependency_tree(&backend), "calamine"), "it reads no spreadsheets");
+        assert!(!includes(&dependency_tree(&Set::Commands.cargo_arguments()), "wasmtime"));
+        assert!(includes(&dependency_tree(&Set::Labs.cargo_arguments()), "wasmtime"));
     }
 
     fn split_arguments(line: &str) -> Vec<String> {
@@ -112,17 +128,20 @@ mod tests {
     }
 
     #[test]
-    fn serve_and_the_extended_set_reuse_the_libraries_of_the_playground_set() {
-        let playground = Set::Playground.package_arguments();
+    fn serve_and_the_other_sets_reuse_the_libraries_of_the_apps_set() {
+        let app = Set::App.cargo_arguments();
         let serve_arguments =
             |name| split_arguments(&format!("-p={name} -p=workspace-hack --edges=no-dev"));
 
         for (package, other_build) in [
-            ("kvorum-render", Set::Extended.package_arguments()),
-            ("kvorum-server", serve_arguments("kvorum-server")),
+            ("kvorum-sim", Set::Core.cargo_arguments()),
+            ("kvorum-render", Set::Crates.cargo_arguments()),
+            ("kvorum-render", Set::Commands.cargo_arguments()),
+            ("kvorum-render", Set::Labs.cargo_arguments()),
+            ("kvorum-playground", serve_arguments("kvorum-server")),
             ("kvorum-program", serve_arguments("kvorum-js")),
         ] {
-            let twice = compiled_twice(package, [&playground, &other_build]);
+            let twice = compiled_twice(package, [&app, &other_build]);
 
             assert!(
                 twice.is_empty(),
@@ -141,13 +160,13 @@ mod tests {
     }
 
     #[test]
-    fn the_tools_and_the_playground_set_compile_no_benchmark_or_release_libraries() {
+    fn the_tools_and_the_apps_set_compile_no_benchmark_or_release_libraries() {
         let tools = dependency_tree(&split_arguments("-p=xtask -p=xtask-wasm -p=bindgen-tools"));
-        let playground = dependency_tree(&Set::Playground.package_arguments());
+        let app = dependency_tree(&Set::App.cargo_arguments());
 
         for library in ["brotli", "protobuf", "raft", "spdx", "tar"] {
             assert!(!includes(&tools, library), "the tools compile {library}");
-            assert!(!includes(&playground, library), "the playground set compiles {library}");
+            assert!(!includes(&app, library), "the app's set compiles {library}");
         }
     }
 

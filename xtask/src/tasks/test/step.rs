@@ -1,271 +1,413 @@
-//! Defines the steps of `cargo xtask test` and the tools that each one needs.
+//! Defines the steps of `cargo xtask test`: what each one needs, what it runs, and when.
 
-use std::env;
+use std::process::Command;
 
-use super::sets::Set;
-use crate::tools::prerequisites::{Prerequisite, for_release_build, for_trunk, rust_target, tools};
-use crate::tools::rust::ToolchainComponent;
+use anyhow::{Result, ensure};
+
+use super::commands::{self, Compiler};
+use super::log::StepLog;
+use super::{browsers, clippy, go, linters, native, standard_tools};
+use crate::app::build::build_release;
+use crate::tools::prerequisites::Prerequisite::{self, OtherBrowsers, Rust, System, Unix};
+use crate::tools::prerequisites::{for_release_build, for_trunk, rust_target, tools};
+use crate::tools::rust::ToolchainComponent::{Clippy, Rustfmt};
 use crate::tools::system::{CURL, GIT, NODE, OPENSSL, PYTHON};
-use crate::tools::{
-    WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go,
-    linters, wasm_pack, yew_fmt,
-};
+use crate::tools::{self as catalog, Toolbox, WASM_TARGET, WINDOWS_TARGET};
 
-/// One check that `cargo xtask test` can run. The help text lists them in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step {
-    Playground,
-    Wasm,
-    Fmt,
-    Markup,
-    Deny,
-    Linters,
-    Vet,
-    Clippy,
-    Doc,
-    Commands,
-    Processes,
-    Labs,
-    Outside,
-    Xtask,
-    Etcd,
-    OlderEtcd,
-    Bundle,
-    Windows,
-    EndToEnd,
-    Engines,
-    WasmPack,
-    TrunkRelease,
+/// One check that `cargo xtask test` can run.
+pub(super) struct Step {
+    pub(super) name: &'static str,
+    pub(super) description: &'static str,
+    pub(super) suite: Suite,
+    pub(super) lane: Lane,
+    /// Whether it runs tests that the user can filter by name, unlike a linter or a build.
+    pub(super) has_tests: bool,
+    /// Lists everything that has to be installed or available before the step can run.
+    pub(super) needs: fn() -> Vec<Prerequisite>,
+    pub(super) run: fn(&mut Job<'_>) -> Result<()>,
 }
 
-/// How a step appears on the command line.
-struct StepInfo {
-    step: Step,
-    name: &'static str,
-    /// Other words that select the step. Several steps may share an alias.
-    aliases: &'static [&'static str],
-    description: &'static str,
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Suite {
+    /// `cargo xtask test`, which needs only Rust and Chrome.
+    Main,
+    /// `cargo xtask test extended`, which CI runs for every change, after the main suite.
+    Extended,
+    /// The steps that only `cargo xtask test thorough` runs.
+    Thorough,
 }
 
-const fn info(
-    step: Step,
-    name: &'static str,
-    aliases: &'static [&'static str],
-    description: &'static str,
-) -> StepInfo {
-    StepInfo { step, name, aliases, description }
+/// The steps in a lane run one at a time, in the order of [`STEPS`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lane {
+    /// Builds of the app, which run beside the next three lanes.
+    App,
+    /// Steps that compile the native tests, or that need no build.
+    First,
+    /// Steps that come after [`Lane::First`], and reuse its builds.
+    Native,
+    /// Like [`Lane::Native`], and beside it, for steps that mostly wait.
+    Waiting,
+    /// Steps that test the release build in `dist/`, once all of the above have ended.
+    Browser,
+    /// Steps that build the app or the binaries again with other settings.
+    Last,
 }
 
-/// This must be in the same order as the variants of [`Step`], which are used as indexes.
-const STEPS: [StepInfo; 22] = [
-    info(
-        Step::Playground,
-        "playground",
-        &["native"],
-        "test the core crates and the server, and replay the recorded runs",
-    ),
-    info(
-        Step::Wasm,
-        "wasm",
-        &[],
-        "test the app and core crates in headless Chrome (wasm-bindgen-test)",
-    ),
-    info(Step::Fmt, "fmt", &[], "check Rust formatting"),
-    info(Step::Markup, "yew-fmt", &[], "check the formatting of Yew markup"),
-    info(Step::Deny, "deny", &[], "check the licenses and sources of all dependencies"),
-    info(Step::Linters, "linters", &[], "lint the JavaScript, Python, and CSS"),
-    info(Step::Vet, "vet", &["clippy"], "lint the Go code and check its formatting"),
-    info(Step::Clippy, "clippy", &[], "lint every target while compiling the tests"),
-    info(Step::Doc, "rustdoc", &[], "build the API documentation, and fail on warnings"),
-    info(
-        Step::Commands,
-        "commands",
-        &["native"],
-        "test the CLI, the JavaScript engine, and the app's markup",
-    ),
-    info(
-        Step::Processes,
-        "processes",
-        &["native"],
-        "test nodes that run as Python or Node.js processes",
-    ),
-    info(Step::Labs, "labs", &["native"], "test the Go labs"),
-    info(Step::Outside, "outside", &["native"], "check a trace published by another project"),
-    info(Step::Xtask, "xtask", &[], "test `cargo xtask` itself"),
-    info(Step::Etcd, "etcd", &[], "test the Kvorum server against a real etcd cluster"),
-    info(
-        Step::OlderEtcd,
-        "etcd-3.5",
-        &["etcd"],
-        "rerun some etcd tests against etcd 3.5 from Debian 13",
-    ),
-    info(Step::Bundle, "bundle", &["trunk"], "build the app for release in dist/"),
-    info(Step::Windows, "windows", &[], "check that `kvorum` and xtask compile for Windows"),
-    info(Step::EndToEnd, "e2e", &[], "test the release build end to end in Chromium"),
-    info(Step::Engines, "engines", &[], "test the release build in Firefox and WebKit"),
-    info(Step::WasmPack, "wasm-pack", &[], "run the app's browser tests with wasm-pack"),
-    info(
-        Step::TrunkRelease,
-        "trunk-release",
-        &[],
-        "test a release built by Trunk with no cached tools",
-    ),
-];
-
-/// A group of tests that need more than Rust. They're marked `#[ignore = "REASON"]`, so a plain
-/// `cargo test` skips them, and `step` runs them instead.
-pub(super) struct IgnoredTests {
-    pub(super) step: Step,
-    pub(super) reason: &'static str,
-    pub(super) set: Set,
-    /// The names of the targets that contain such tests.
-    pub(super) targets: &'static [&'static str],
+/// What a step works with while it runs.
+pub(super) struct Job<'a> {
+    pub(super) toolbox: &'a Toolbox,
+    pub(super) compiler: Compiler,
+    /// The parts of test names that the user asked for.
+    pub(super) filters: &'a [String],
+    pub(super) log: StepLog,
 }
 
-pub(super) const IGNORED_TESTS: [IgnoredTests; 4] = [
-    IgnoredTests {
-        step: Step::Processes,
-        reason: "needs Python and Node.js",
-        set: Set::Playground,
-        targets: &["kvorum_trace"],
-    },
-    IgnoredTests {
-        step: Step::Processes,
-        reason: "needs Python and Node.js",
-        set: Set::Extended,
-        targets: &["cli", "server"],
-    },
-    IgnoredTests {
-        step: Step::Labs,
-        reason: "needs Go",
-        set: Set::Extended,
-        targets: &["cli", "purity", "kvorum_lab"],
-    },
-    IgnoredTests {
-        step: Step::Outside,
-        reason: "needs the file named by KVORUM_ETCD_RAFT_TRACE",
-        set: Set::Playground,
-        targets: &["kvorum_trace"],
-    },
-];
+impl Job<'_> {
+    /// Runs a `cargo test` command, and passes `options` to its tests. `names` choose the tests,
+    /// unless the user gave filters. If both are empty, all of the tests run.
+    pub(super) fn test(
+        &mut self,
+        command: &mut Command,
+        options: &[&str],
+        names: &[&str],
+    ) -> Result<()> {
+        command.args(["--no-fail-fast", "--"]).args(options);
+        if !self.filters.is_empty() {
+            return self.log.run(command.args(self.filters));
+        }
 
-/// The environment variable that holds the path of the trace for [`Step::Outside`].
-const TRACE_VARIABLE: &str = "KVORUM_ETCD_RAFT_TRACE";
-const TRACE_ORIGIN: &str = "tla/example.ndjson from https://github.com/etcd-io/raft";
-
-fn outside_trace_path() -> Option<String> {
-    env::var(TRACE_VARIABLE).ok().filter(|path| !path.is_empty())
+        let passed_before = self.log.passed_tests();
+        self.log.run(command.args(names))?;
+        ensure!(self.log.passed_tests() > passed_before, "No tests ran.");
+        Ok(())
+    }
 }
 
 impl Step {
-    pub(super) fn all() -> impl Iterator<Item = Self> {
-        STEPS.iter().map(|row| row.step)
-    }
-
-    pub(super) fn name(self) -> &'static str {
-        STEPS[self as usize].name
-    }
-
-    pub(super) fn description(self) -> &'static str {
-        STEPS[self as usize].description
-    }
-
-    /// Whether `word` is the step's name or one of its aliases.
-    pub(super) fn is_named(self, word: &str) -> bool {
-        self.name() == word || STEPS[self as usize].aliases.contains(&word)
-    }
-
-    /// The set that includes this step, or `None` if it's only part of `cargo xtask test thorough`.
-    pub(super) fn set(self) -> Option<Set> {
-        match self {
-            Self::Playground | Self::Wasm => Some(Set::Playground),
-            Self::Windows | Self::WasmPack | Self::TrunkRelease => None,
-            _ => Some(Set::Extended),
-        }
-    }
-
-    /// Whether `cargo xtask test thorough` selects this step, either because it belongs to neither
-    /// set or because it has sweeps (see `tests/support/common/src/sweep.rs`).
-    pub(super) fn is_thorough(self) -> bool {
-        use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes};
-        self.set().is_none()
-            || matches!(self, Playground | Commands | Processes | Labs | Etcd | EndToEnd | Engines)
-    }
-
     /// Whether CI may pass without this step. `outside` reads a file that isn't in the repository
     /// and can't be installed automatically.
-    pub(super) fn is_optional(self) -> bool {
-        self == Self::Outside
-    }
-
-    /// Tells the user what to set, if the step needs an environment variable that's missing.
-    pub(super) fn missing_variable_advice(self) -> Option<String> {
-        let is_missing = self == Self::Outside && outside_trace_path().is_none();
-        is_missing
-            .then(|| format!("Download {TRACE_ORIGIN}, and set {TRACE_VARIABLE} to its path."))
-    }
-
-    /// Whether the step tests the release build of the app in `dist/`.
-    pub(super) fn needs_bundle(self) -> bool {
-        matches!(self, Self::EndToEnd | Self::Engines)
-    }
-
-    /// Everything that has to be installed or available before the step can run.
-    pub(super) fn prerequisites(self) -> Vec<Prerequisite> {
-        use Prerequisite::{Bindgen, Browser, File, Font, OtherBrowsers, Rust, System, Unix};
-        let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
-        let for_store_guide = vec![Unix, System("curl", CURL), System("openssl", OPENSSL)];
-        match self {
-            Self::Playground | Self::Doc | Self::Commands => Vec::new(),
-            Self::Xtask => vec![System("git", GIT)],
-            Self::Wasm => vec![rust_target(WASM_TARGET), Bindgen, Browser],
-            Self::Fmt => vec![Rust(ToolchainComponent::Rustfmt)],
-            Self::Markup => [vec![Rust(ToolchainComponent::Rustfmt)], tools([yew_fmt()])].concat(),
-            Self::Deny => tools([cargo_deny()]),
-            Self::Linters => [interpreters, tools(linters())].concat(),
-            Self::Vet | Self::Labs => tools([go()]),
-            Self::Clippy => vec![Rust(ToolchainComponent::Clippy)],
-            Self::Processes => [vec![Unix], interpreters].concat(),
-            Self::Outside => {
-                Vec::from_iter(outside_trace_path().map(|path| File(path, TRACE_ORIGIN)))
-            }
-            Self::Etcd => [for_store_guide, interpreters, tools([etcd(), etcdctl()])].concat(),
-            Self::OlderEtcd => [for_store_guide, tools([etcd_3_5(), etcdctl()])].concat(),
-            Self::Bundle => for_release_build(),
-            Self::Windows => vec![Rust(ToolchainComponent::Clippy), rust_target(WINDOWS_TARGET)],
-            // These tests also serve the app, with and without Trunk, and package a release.
-            Self::EndToEnd => {
-                let system = vec![Unix, Browser, Font, System("curl", CURL)];
-                [
-                    system,
-                    for_release_build(),
-                    for_trunk(),
-                    interpreters,
-                    tools([axe(), etcd(), etcdctl(), go()]),
-                ]
-                .concat()
-            }
-            Self::WasmPack => [Self::Wasm.prerequisites(), tools([wasm_pack()])].concat(),
-            Self::TrunkRelease => {
-                [vec![rust_target(WASM_TARGET), Browser, Font], for_trunk(), tools([axe()])]
-                    .concat()
-            }
-            Self::Engines => {
-                [vec![Unix, OtherBrowsers, Font], for_release_build(), tools([geckodriver(), go()])]
-                    .concat()
-            }
-        }
+    pub(super) fn is_optional(&self) -> bool {
+        self.name == "outside"
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// The step that builds what [`Lane::Browser`] tests.
+pub(super) const BUNDLE: Step = Step {
+    name: "bundle",
+    description: "build the app for release in dist/",
+    suite: Suite::Extended,
+    lane: Lane::App,
+    has_tests: false,
+    needs: for_release_build,
+    run: |job| build_release(job.toolbox),
+};
 
-    #[test]
-    fn the_step_table_is_in_the_same_order_as_the_enum() {
-        for (index, step) in Step::all().enumerate() {
-            assert_eq!(step as usize, index, "{} is out of place", step.name());
-        }
-    }
+/// Every step, in the order of the help text.
+pub(super) const STEPS: &[Step] = &[
+    Step {
+        name: "native",
+        description: "test the app's logic and markup, Raft, the simulator, and recorded runs",
+        suite: Suite::Main,
+        lane: Lane::First,
+        has_tests: true,
+        needs: Vec::new,
+        run: native::test_app_and_core,
+    },
+    Step {
+        name: "wasm",
+        description: "test the app and core crates in headless Chrome (wasm-bindgen-test)",
+        suite: Suite::Main,
+        lane: Lane::App,
+        has_tests: true,
+        needs: for_wasm_tests,
+        run: browsers::test_wasm,
+    },
+    Step {
+        name: "fmt",
+        description: "check Rust formatting",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || vec![Rust(Rustfmt)],
+        run: |job| job.log.run(&mut job.toolbox.cargo(&["fmt", "--all", "--check"])?),
+    },
+    Step {
+        name: "yew-fmt",
+        description: "check the formatting of Yew markup",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || [vec![Rust(Rustfmt)], tools([catalog::yew_fmt()])].concat(),
+        run: |job| job.log.run(&mut commands::check_markup(job.toolbox)?),
+    },
+    Step {
+        name: "deny",
+        description: "check the licenses and sources of all dependencies",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || tools([catalog::cargo_deny()]),
+        run: |job| job.log.run(&mut commands::cargo_deny(job.toolbox)?),
+    },
+    Step {
+        name: "linters",
+        description: "lint the JavaScript, Python, and CSS",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || [interpreters(), tools(catalog::linters())].concat(),
+        run: |job| linters::check(job.toolbox, &mut job.log),
+    },
+    Step {
+        name: "vet",
+        description: "lint the Go code and check its formatting",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || tools([catalog::go()]),
+        run: |job| go::lint(job.toolbox, &mut job.log),
+    },
+    Step {
+        name: "clippy",
+        description: "lint the Rust code while compiling the tests",
+        suite: Suite::Extended,
+        lane: Lane::First,
+        has_tests: false,
+        needs: || vec![Rust(Clippy)],
+        run: clippy::lint,
+    },
+    Step {
+        name: "crates",
+        description: "test the playground, the renderer, the course, traces, and the server",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: Vec::new,
+        run: native::test_crates,
+    },
+    Step {
+        name: "commands",
+        description: "test the CLI, the JavaScript engine, and the manual",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: Vec::new,
+        run: native::test_commands,
+    },
+    Step {
+        name: "processes",
+        description: "test nodes that run as Python or Node.js processes",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: || [vec![Unix], interpreters()].concat(),
+        run: native::test_processes,
+    },
+    Step {
+        name: "etcd",
+        description: "test the store, and the Kvorum server against a real etcd cluster",
+        suite: Suite::Extended,
+        lane: Lane::Waiting,
+        has_tests: true,
+        needs: || [for_store_tests(), tools([catalog::etcd()])].concat(),
+        run: native::test_etcd,
+    },
+    Step {
+        name: "xtask",
+        description: "test `cargo xtask` itself",
+        suite: Suite::Extended,
+        lane: Lane::Waiting,
+        has_tests: true,
+        needs: || vec![System("git", GIT)],
+        run: |job| job.test(&mut commands::test_xtask(job.toolbox)?, &[], &[]),
+    },
+    BUNDLE,
+    Step {
+        name: "e2e",
+        description: "test the main scenarios end to end in Chromium",
+        suite: Suite::Extended,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_end_to_end_tests,
+        run: browsers::test_main_scenarios,
+    },
+    Step {
+        name: "trunk",
+        description: "test `trunk serve` with the oldest Trunk that Kvorum supports",
+        suite: Suite::Extended,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_oldest_trunk,
+        run: standard_tools::serve_with_oldest_trunk,
+    },
+    Step {
+        name: "rustdoc",
+        description: "build the API documentation, and fail on warnings",
+        suite: Suite::Thorough,
+        lane: Lane::Native,
+        has_tests: false,
+        needs: Vec::new,
+        run: |job| job.log.run(&mut commands::cargo_doc(job.toolbox)?),
+    },
+    Step {
+        name: "outside",
+        description: "check a trace published by another project",
+        suite: Suite::Thorough,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: native::for_outside_trace,
+        run: native::test_outside_trace,
+    },
+    Step {
+        name: "downloader",
+        description: "test the tool that downloads a browser's driver",
+        suite: Suite::Thorough,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: Vec::new,
+        run: native::test_downloader,
+    },
+    Step {
+        name: "etcd-3.5",
+        description: "rerun some etcd tests against etcd 3.5 from Debian 13",
+        suite: Suite::Thorough,
+        lane: Lane::Waiting,
+        has_tests: true,
+        needs: || [for_store_tests(), tools([catalog::etcd_3_5()])].concat(),
+        run: native::test_etcd_3_5,
+    },
+    Step {
+        name: "labs",
+        description: "test the Go labs",
+        suite: Suite::Thorough,
+        lane: Lane::Last,
+        has_tests: true,
+        needs: || tools([catalog::go()]),
+        run: native::test_labs,
+    },
+    Step {
+        name: "e2e-app",
+        description: "test the cluster, the page, runs, and Code in Chromium",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_end_to_end_tests,
+        run: browsers::test_other_modules,
+    },
+    Step {
+        name: "e2e-course",
+        description: "test lessons, practice, homework, and grading in Chromium",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_end_to_end_tests,
+        run: |job| browsers::test_module(job, browsers::COURSE),
+    },
+    Step {
+        name: "e2e-host",
+        description: "test classes, servers, startup, and offline use in Chromium",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_end_to_end_tests,
+        run: |job| browsers::test_module(job, browsers::HOST),
+    },
+    Step {
+        name: "e2e-looks",
+        description: "test layouts, colors, and accessibility in Chromium",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_end_to_end_tests,
+        run: |job| browsers::test_module(job, browsers::LOOKS),
+    },
+    Step {
+        name: "e2e-labs",
+        description: "test the Go labs in Chromium",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: || [for_end_to_end_tests(), tools([catalog::go()])].concat(),
+        run: browsers::test_labs,
+    },
+    Step {
+        name: "engines",
+        description: "test the release build in Firefox and WebKit",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: for_firefox_and_webkit,
+        run: browsers::test_firefox_and_webkit,
+    },
+    Step {
+        name: "trunk-latest",
+        description: "test `trunk serve` with the latest Trunk, built from source",
+        suite: Suite::Thorough,
+        lane: Lane::Browser,
+        has_tests: true,
+        needs: || [for_end_to_end_tests(), for_trunk()].concat(),
+        run: standard_tools::serve_with_latest_trunk,
+    },
+    Step {
+        name: "trunk-release",
+        description: "test a release built by Trunk with no cached tools",
+        suite: Suite::Thorough,
+        lane: Lane::Last,
+        has_tests: true,
+        needs: for_trunk_release,
+        run: standard_tools::release_with_trunk,
+    },
+    Step {
+        name: "wasm-pack",
+        description: "run the app's browser tests with wasm-pack",
+        suite: Suite::Thorough,
+        lane: Lane::Last,
+        has_tests: false,
+        needs: || [for_wasm_tests(), tools([catalog::wasm_pack()])].concat(),
+        run: standard_tools::test_with_wasm_pack,
+    },
+    Step {
+        name: "windows",
+        description: "check that `kvorum` and xtask compile for Windows",
+        suite: Suite::Thorough,
+        lane: Lane::Last,
+        has_tests: false,
+        needs: || vec![Rust(Clippy), rust_target(WINDOWS_TARGET)],
+        run: clippy::lint_for_windows,
+    },
+];
+
+fn interpreters() -> Vec<Prerequisite> {
+    vec![System("python3", PYTHON), System("node", NODE)]
+}
+
+fn for_wasm_tests() -> Vec<Prerequisite> {
+    vec![rust_target(WASM_TARGET), Prerequisite::Bindgen, Prerequisite::Browser]
+}
+
+/// Lists what the commands in the store's manual need, apart from etcd itself.
+fn for_store_tests() -> Vec<Prerequisite> {
+    let system = vec![Unix, System("curl", CURL), System("openssl", OPENSSL)];
+    [system, interpreters(), tools([catalog::etcdctl()])].concat()
+}
+
+/// These tests also run `curl` and the example clients, and watch a real etcd.
+fn for_end_to_end_tests() -> Vec<Prerequisite> {
+    let system = vec![Unix, Prerequisite::Browser, Prerequisite::Font, System("curl", CURL)];
+    let others = tools([catalog::axe(), catalog::etcd(), catalog::etcdctl()]);
+    [system, for_release_build(), interpreters(), others].concat()
+}
+
+fn for_oldest_trunk() -> Vec<Prerequisite> {
+    [for_end_to_end_tests(), for_wasm_tests(), tools([catalog::oldest_trunk()])].concat()
+}
+
+fn for_trunk_release() -> Vec<Prerequisite> {
+    [for_wasm_tests(), vec![Prerequisite::Font], for_trunk(), tools([catalog::axe()])].concat()
+}
+
+fn for_firefox_and_webkit() -> Vec<Prerequisite> {
+    let system = vec![Unix, OtherBrowsers, Prerequisite::Font];
+    [system, for_release_build(), tools([catalog::geckodriver(), catalog::go()])].concat()
 }

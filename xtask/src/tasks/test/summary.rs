@@ -1,7 +1,6 @@
 //! The table at the end of `cargo xtask test`, which shows the steps that passed, the ones that
 //! couldn't run, and why the others failed.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use anyhow::{Result, bail};
@@ -10,7 +9,7 @@ use super::step::Step;
 
 // The table's layout, in characters. A space separates each column from the next.
 const LABEL_WIDTH: usize = 8;
-const NAME_WIDTH: usize = 11;
+const NAME_WIDTH: usize = 13;
 const DETAILS_COLUMN: usize = LABEL_WIDTH + 1 + NAME_WIDTH + 1;
 
 pub(super) enum Outcome {
@@ -18,7 +17,7 @@ pub(super) enum Outcome {
         tests: u64,
         seconds: f64,
     },
-    /// Holds a report of the failed tests and their messages.
+    /// Holds the error and the output that explains it.
     Failed(String),
     /// Holds an explanation of what's missing and how to get it.
     NotRun(String),
@@ -55,16 +54,25 @@ impl Outcome {
 
 #[derive(Default)]
 pub(super) struct Summary {
-    pub(super) outcomes: BTreeMap<Step, Outcome>,
+    /// In the order in which the steps ended.
+    outcomes: Vec<(&'static Step, Outcome)>,
 }
 
 impl Summary {
+    pub(super) fn record(&mut self, step: &'static Step, outcome: Outcome) {
+        self.outcomes.push((step, outcome));
+    }
+
+    pub(super) fn outcome(&self, step: &Step) -> Option<&Outcome> {
+        self.outcomes.iter().find(|(it, _)| it.name == step.name).map(|(_, outcome)| outcome)
+    }
+
     pub(super) fn passed_tests(&self) -> u64 {
         let passed_tests = |outcome: &Outcome| match outcome {
             Outcome::Passed { tests, .. } => *tests,
             Outcome::Failed(_) | Outcome::NotRun(_) => 0,
         };
-        self.outcomes.values().map(passed_tests).sum()
+        self.outcomes.iter().map(|(_, outcome)| passed_tests(outcome)).sum()
     }
 
     /// Fails if a step failed, if no step could run, or if a required step didn't run in CI. `task`
@@ -75,7 +83,7 @@ impl Summary {
             bail!("To rerun the failed steps, use: cargo xtask {task} {}", failed.join(" "));
         }
 
-        if self.outcomes.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
+        if self.outcomes.iter().all(|(_, outcome)| matches!(outcome, Outcome::NotRun(_))) {
             bail!("None of the steps could run.");
         }
 
@@ -91,22 +99,22 @@ impl Summary {
         Ok(())
     }
 
-    fn step_names(&self, predicate: fn(Step, &Outcome) -> bool) -> Vec<&'static str> {
-        let matching = self.outcomes.iter().filter(|(step, outcome)| predicate(**step, outcome));
-        matching.map(|(step, _)| step.name()).collect()
+    fn step_names(&self, predicate: fn(&Step, &Outcome) -> bool) -> Vec<&'static str> {
+        let matching = self.outcomes.iter().filter(|(step, outcome)| predicate(step, outcome));
+        matching.map(|(step, _)| step.name).collect()
     }
 }
 
 impl fmt::Display for Summary {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         let mut rows: Vec<_> = self.outcomes.iter().collect();
-        rows.sort_by_key(|&(step, outcome)| (outcome.severity(), *step));
+        rows.sort_by_key(|(_, outcome)| outcome.severity());
 
         for (step, outcome) in rows {
             let row = format!(
                 "{:<LABEL_WIDTH$} {:<NAME_WIDTH$} {}",
                 outcome.label(),
-                step.name(),
+                step.name,
                 outcome.details()
             );
             for line in row.lines() {
@@ -120,12 +128,14 @@ impl fmt::Display for Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tasks::test::step::STEPS;
 
     const IN_CI: bool = true;
     const LOCALLY: bool = false;
 
-    fn summary_of<const N: usize>(outcomes: [(Step, Outcome); N]) -> Summary {
-        Summary { outcomes: outcomes.into() }
+    fn summary_of<const N: usize>(outcomes: [(&str, Outcome); N]) -> Summary {
+        let step = |name| STEPS.iter().find(|step| step.name == name).unwrap();
+        Summary { outcomes: outcomes.map(|(name, outcome)| (step(name), outcome)).into() }
     }
 
     fn passed() -> Outcome {
@@ -142,29 +152,29 @@ mod tests {
 
     #[test]
     fn ci_passes_if_an_optional_step_did_not_run() {
-        let summary = summary_of([(Step::Labs, passed()), (Step::Outside, not_run("No file."))]);
+        let summary = summary_of([("labs", passed()), ("outside", not_run("No file."))]);
 
         summary.ensure_success(IN_CI, "test").unwrap();
-        assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
+        assert!(summary.to_string().ends_with("not run  outside       No file.\n"));
     }
 
     #[test]
     fn ci_fails_if_an_optional_step_failed() {
-        let summary = summary_of([(Step::Labs, passed()), (Step::Outside, failed("a::b"))]);
+        let summary = summary_of([("labs", passed()), ("outside", failed("a::b"))]);
 
         assert!(summary.ensure_success(IN_CI, "test").is_err());
     }
 
     #[test]
     fn a_run_fails_if_no_step_could_run() {
-        let summary = summary_of([(Step::Wasm, not_run("No Chrome."))]);
+        let summary = summary_of([("wasm", not_run("No Chrome."))]);
 
         assert!(summary.ensure_success(LOCALLY, "test").is_err());
     }
 
     #[test]
     fn a_required_step_that_did_not_run_is_an_error_only_in_ci() {
-        let summary = summary_of([(Step::Wasm, not_run("No Chrome.")), (Step::Labs, passed())]);
+        let summary = summary_of([("wasm", not_run("No Chrome.")), ("labs", passed())]);
 
         summary.ensure_success(LOCALLY, "test").unwrap();
 
@@ -175,9 +185,9 @@ mod tests {
     #[test]
     fn the_error_suggests_a_command_that_reruns_only_the_failed_steps() {
         let summary = summary_of([
-            (Step::Wasm, not_run("No Chrome.")),
-            (Step::Labs, passed()),
-            (Step::Fmt, failed("2 tests were skipped.")),
+            ("wasm", not_run("No Chrome.")),
+            ("labs", passed()),
+            ("fmt", failed("2 tests were skipped.")),
         ]);
 
         let error = summary.ensure_success(LOCALLY, "test").unwrap_err().to_string();
@@ -188,15 +198,15 @@ mod tests {
     #[test]
     fn the_summary_lists_passed_steps_first_and_failures_last() {
         let summary = summary_of([
-            (Step::Wasm, not_run("No Chrome.\nNo target.")),
-            (Step::Labs, passed()),
-            (Step::Fmt, failed("2 tests were skipped.")),
+            ("wasm", not_run("No Chrome.\nNo target.")),
+            ("labs", passed()),
+            ("fmt", failed("2 tests were skipped.")),
         ]);
 
         let expected = [
-            "passed   labs        1 s, tests: 7",
-            "not run  wasm        No Chrome.",
-            "                     No target.",
+            "passed   labs          1 s, tests: 7",
+            "not run  wasm          No Chrome.",
+            "                       No target.",
             "FAILED   fmt",
             "  2 tests were skipped.",
         ];
