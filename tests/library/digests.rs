@@ -14,6 +14,7 @@ use kvorum_script::Runner;
 use kvorum_script::recording::Instant;
 use kvorum_search::Search;
 use suites::recorded;
+use test_support::sweep;
 
 #[test]
 fn a_scripted_run_matches_its_recorded_digests() {
@@ -35,7 +36,7 @@ fn runs_with_clients_match_their_recorded_links() {
     let links = recorded::CLIENT_SCRIPTS.map(link_line).concat();
 
     expect_file!["../recorded/clients.txt"].assert_eq(&links);
-    assert_eq!(recorded::replay_links(&links), links);
+    assert_eq!(recorded::open_links(&links), links);
 }
 
 #[test]
@@ -72,7 +73,11 @@ fn runs_of_every_simulation_version_replay_as_recorded() {
             continue;
         }
 
-        let replayed = recorded::replay_links(runs);
+        let replayed = if sweep::is_full() {
+            recorded::open_links(runs)
+        } else {
+            recorded::replay_links(runs)
+        };
         for (line, recorded) in replayed.lines().zip(runs.lines()) {
             assert_eq!(line, recorded, "behavior {number} has changed");
         }

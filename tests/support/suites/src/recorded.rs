@@ -11,6 +11,8 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Bookmark, Input, Playground, SavedRun};
 use kvorum_raft::SimulationVersion;
+use kvorum_script::recording::replay::step_to_instant;
+use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_script::{Command, parse_command};
 use kvorum_search::{Search, run_with_simulation_version};
 use kvorum_sim::check::Run;
@@ -190,18 +192,57 @@ pub fn solution_grades() -> String {
 
 /// Replays the link on each line of `runs`, and replaces it with a link to the resulting state. The
 /// output equals the input unless the simulation has changed.
+///
+/// Opening a link in a playground takes several times as long as the simulation alone, so only a
+/// sample of the links is replayed that way.
 pub fn replay_links(runs: &str) -> String {
-    let replay_line = |line: &str| {
+    const LINKS_PER_OPENED_LINK: usize = 20;
+
+    map_links(runs, |index, bookmark| {
+        if index % LINKS_PER_OPENED_LINK == 0 { open(bookmark) } else { simulate(bookmark) }
+    })
+}
+
+/// Like [`replay_links`], but opens every link in a playground.
+pub fn open_links(runs: &str) -> String {
+    map_links(runs, |_, bookmark| open(bookmark))
+}
+
+/// Replaces the link on each line with the result of `replay`, which also gets the line's index.
+fn map_links(runs: &str, replay: impl Fn(usize, Bookmark) -> Bookmark) -> String {
+    let replay_line = |(index, line): (usize, &str)| {
         let (name, link) = line.split_once(' ').expect("a name and a link");
         let bookmark = Bookmark::parse(link).expect("a recorded link");
-
-        let mut playground = Playground::new(1, 0);
-        playground.apply(Input::open(bookmark)).expect("the run starts to open");
-        while playground.progress().is_some() {
-            playground.apply(Input::Advance(RealTime::ZERO)).expect("the run can be replayed");
-        }
-
-        format!("{name} {}\n", playground.bookmark().to_fragment())
+        format!("{name} {}\n", replay(index, bookmark).to_fragment())
     };
-    runs.lines().map(replay_line).collect()
+    runs.lines().enumerate().map(replay_line).collect()
+}
+
+/// Opens a bookmark as the app does, and bookmarks the resulting state.
+fn open(bookmark: Bookmark) -> Bookmark {
+    let mut playground = Playground::new(1, 0);
+    playground.apply(Input::open(bookmark)).expect("the run starts to open");
+    while playground.progress().is_some() {
+        playground.apply(Input::Advance(RealTime::ZERO)).expect("the run can be replayed");
+    }
+    playground.bookmark()
+}
+
+/// Replays a bookmark of a run's end in the simulation alone. Replaces its instants and its digest
+/// with those of the replay.
+fn simulate(mut bookmark: Bookmark) -> Bookmark {
+    let step_to = |run: &mut Run, when: Instant| {
+        while step_to_instant(run, when) {}
+        Instant { events: run.cluster().events(), at: run.cluster().now() }
+    };
+
+    let version = bookmark.simulation_version.unwrap_or(SimulationVersion::FIRST);
+    let mut run = Run::with_simulation_version(bookmark.recording.cluster_config, version);
+    for TimedAction { when, action } in &mut bookmark.recording.actions {
+        *when = step_to(&mut run, *when);
+        run.apply(action).unwrap_or_else(|error| panic!("`{action}` is rejected: {error}"));
+    }
+
+    let shown = step_to(&mut run, bookmark.shown);
+    Bookmark { shown, digest: Some(run.cluster().digest()), ..bookmark }
 }
