@@ -6,7 +6,7 @@ use kvorum_playground::view::MarkKind;
 use kvorum_playground::{BadLink, Exportable, Format, Input, ViewSource};
 use kvorum_raft::NodeId;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_trace::format::{TraceEvent, TraceEventKind};
+use kvorum_trace::format::{Status, TraceEvent, TraceEventKind};
 use kvorum_trace::{Cluster, Observation, Source, format};
 
 use super::{KILLED, PARTITIONED, TWO_LEADERS, TraceBuilder, open_at_end};
@@ -175,8 +175,14 @@ fn the_frames_of_a_film_show_the_leader_until_it_is_killed() {
 /// A live cluster forgets its earlier half after 500,000 events.
 #[test]
 fn a_long_live_trace_summarizes_its_oldest_events_but_a_file_keeps_them() {
+    // Every event is checked against every node and leader, so keep only the header of an etcd
+    // trace, and add a single node that doesn't lead.
     let mut events = format::read(KILLED).expect("a trace");
-    let at = events.last().expect("an event").at;
+    events.truncate(1);
+    let at = Time::from_micros(1_000);
+    let members = TraceEventKind::Members { voters: vec![1], learners: Vec::new() };
+    let status = Status { node: 1, term: 3, leader: None, commit_index: 0, last_applied: 0 };
+    events.extend([members, TraceEventKind::Status(status)].map(|what| TraceEvent { at, what }));
     events.resize(500_001, TraceEvent { at, what: TraceEventKind::Held { id: 0 } });
 
     // A live trace is saved with a summary in place of the dropped events, so it starts in term 3.

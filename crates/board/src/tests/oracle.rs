@@ -16,30 +16,38 @@ fn wins(state: &State, node: usize) -> bool {
 }
 
 /// Every state after one more term, in which no log grows past `max_entries`.
-fn successors(state: &State, term: u8, max_entries: usize) -> BTreeSet<State> {
-    let mut all = BTreeSet::from([state.clone()]);
-    for leader in (0..state.len()).filter(|node| wins(state, *node)) {
+fn successors(state: &State, term: u8, max_entries: usize) -> Vec<State> {
+    // Leaders with the same log lead to the same states.
+    let is_first_with_its_log = |node: &usize| !state[..*node].contains(&state[*node]);
+
+    let mut leaders = Vec::new();
+    for leader in (0..state.len()).filter(is_first_with_its_log).filter(|node| wins(state, *node)) {
         let old_length = state[leader].len();
         for length in old_length..=max_entries.max(old_length) {
             let mut leader_log = state[leader].clone();
             leader_log.resize(length, term);
-            all.extend(replications(state, leader, &leader_log));
+            leaders.push((leader, leader_log));
         }
     }
-    all
+
+    let mut all = vec![state.iter().map(Vec::as_slice).collect()];
+    all.extend(leaders.iter().flat_map(|(leader, log)| replications(state, *leader, log)));
+    all.sort_unstable();
+    all.dedup();
+    all.iter().map(|logs| logs.iter().map(|log| log.to_vec()).collect()).collect()
 }
 
 /// Every state in which `leader` has `leader_log`, and each follower has either kept its log or
-/// replaced it with a prefix of the leader's that it didn't have.
-fn replications(state: &State, leader: usize, leader_log: &[u8]) -> BTreeSet<State> {
+/// replaced it with a prefix of the leader's that it didn't have. The logs are borrowed, because
+/// copying them would take most of the search's time.
+fn replications<'a>(state: &'a State, leader: usize, leader_log: &'a [u8]) -> Vec<Vec<&'a [u8]>> {
     // Keeping the logs sorted merges the states that only differ in the order of the nodes.
-    let with_log = |partial: &State, log: &[u8]| {
-        let mut extended = partial.clone();
-        extended.insert(partial.partition_point(|other| &other[..] < log), log.to_vec());
-        extended
+    let with_log = |partial: &[&'a [u8]], log: &'a [u8]| {
+        let (before, after) = partial.split_at(partial.partition_point(|other| *other < log));
+        [before, &[log], after].concat()
     };
 
-    let mut partials = BTreeSet::from([vec![leader_log.to_vec()]]);
+    let mut partials = vec![vec![leader_log]];
     for follower in (0..state.len()).filter(|node| *node != leader) {
         let old_log = &state[follower][..];
         let prefixes = (1..=leader_log.len()).map(|end| &leader_log[..end]);
@@ -49,6 +57,8 @@ fn replications(state: &State, leader: usize, leader_log: &[u8]) -> BTreeSet<Sta
             .iter()
             .flat_map(|partial| choices.iter().map(|log| with_log(partial, log)))
             .collect();
+        partials.sort_unstable();
+        partials.dedup();
     }
     partials
 }

@@ -1,5 +1,7 @@
 //! How long a viewer sees each activity at the automatic speed, in real time.
 
+use std::cell::Cell;
+
 use kvorum_determinism::time::{Duration, Time};
 
 use super::FRAME;
@@ -31,6 +33,19 @@ fn playback_millis_until(
     u64::try_from((FRAME * frames).as_millis()).unwrap()
 }
 
+/// Evaluates `condition` again only after an event, because most frames have none and projecting a
+/// view is slow.
+fn after_each_event(condition: impl Fn(&Playground) -> bool) -> impl Fn(&Playground) -> bool {
+    let (checked_events, holds) = (Cell::new(None), Cell::new(false));
+    move |playground| {
+        let events = Some(playground.cluster().events());
+        if checked_events.replace(events) != events {
+            holds.set(condition(playground));
+        }
+        holds.get()
+    }
+}
+
 fn has_leader(playground: &Playground) -> bool {
     playground.view().summary.leader.is_some()
 }
@@ -50,12 +65,13 @@ struct ElectionTimes {
 
 fn time_first_election(nodes: u32, seed: u64) -> ElectionTimes {
     let mut playground = at_automatic_speed(nodes, seed);
-    let elected = playback_millis_until(&mut playground, has_leader);
+    let elected = playback_millis_until(&mut playground, after_each_event(has_leader));
 
     let is_committed = |playground: &Playground| {
         playground.view().nodes.iter().filter(|node| node.commit_index > 0).count() > 1
     };
-    let committed = elected + playback_millis_until(&mut playground, is_committed);
+    let committed =
+        elected + playback_millis_until(&mut playground, after_each_event(is_committed));
     ElectionTimes { elected, committed }
 }
 
