@@ -362,7 +362,7 @@ fn the_picture_shows_what_the_caption_says() {
     // These seeds are checked even when the sweep is short.
     let extra_seeds = [232, 344, 421, 496, 669];
 
-    for seed in (0..sweep::size(18, 900)).chain(extra_seeds) {
+    for seed in (0..sweep::size(9, 900)).chain(extra_seeds) {
         check_random_commands(seed);
     }
 }

@@ -7,6 +7,7 @@ use kvorum_playground::{Input, ViewSource};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::{Observation, Source, format};
+use test_support::sweep;
 
 use super::{KILLED, PARTITIONED, REPLACED, TWO_LEADERS, TraceBuilder, open_at_end};
 
@@ -206,9 +207,10 @@ fn answerable_questions(trace: &Observation) -> Vec<(NodeId, Question)> {
 #[test]
 fn every_explanation_is_a_chain_of_past_events_that_ends_at_the_node_in_question() {
     let mut answered = 0;
-    for text in [KILLED, PARTITIONED, TWO_LEADERS, REPLACED] {
+    // The small sweep asks after every seventh step of the two long traces.
+    for (text, stride) in [(KILLED, 7), (PARTITIONED, 7), (TWO_LEADERS, 1), (REPLACED, 1)] {
         let mut trace = Observation::of_file(text).expect("a trace");
-        while trace.apply(Input::Step).is_ok() {
+        while (0..sweep::size(stride, 1)).all(|_| trace.apply(Input::Step).is_ok()) {
             let events_so_far = trace.view().clock.events;
             for (node, question) in answerable_questions(&trace) {
                 let explanation = ask(&mut trace, question);
@@ -224,7 +226,7 @@ fn every_explanation_is_a_chain_of_past_events_that_ends_at_the_node_in_question
         }
     }
 
-    assert!(answered > 5_000, "{answered}");
+    assert!(answered > sweep::size(700, 5_000), "{answered}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use kvorum_playground::view::{MessageEnd, MessageFacts, MessageFilter, Shape};
 use kvorum_playground::{Exportable, Input, Playground, ViewSource};
 use kvorum_raft::{MessageKind, NodeId};
+use test_support::sweep;
 
 use super::callouts::Callout;
 use super::messages::{MessageDisplayOptions, message_at, messages};
@@ -167,7 +168,7 @@ fn kind_names_shown_until(run: &mut Run, end_millis: u64) -> Vec<&'static str> {
 
 #[test]
 fn only_heartbeats_and_vote_requests_are_named_after_the_first_election() {
-    for seed in 1..=5 {
+    for seed in 1..=sweep::size(2, 5) {
         // The first election introduces every kind of message but the pre-votes.
         let mut run = Run(Playground::new(5, seed));
         assert_eq!(

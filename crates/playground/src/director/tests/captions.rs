@@ -210,7 +210,7 @@ fn a_step_that_breaks_a_safety_rule_gets_a_caption_but_no_explanation() {
 
 #[test]
 fn the_tallies_of_votes_and_copies_count_up_to_a_majority_and_then_disappear() {
-    for chance in 0..20 {
+    for chance in 0..sweep::size(5, 20) {
         let mut viewer = Viewer { frame: RealTime::from_millis(1), ..Viewer::new(chance) };
         // The first write is entry 2, after the no-op entry.
         let first_write_copies = TallyKind::Copies(Index::after(Some(Index::after(None))));

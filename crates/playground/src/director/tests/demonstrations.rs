@@ -70,7 +70,7 @@ fn complete_on_many_seeds(
     button_verbs: &[&str],
     check: impl Fn(&Viewer),
 ) {
-    for seed in 0..sweep::size(6, 100) {
+    for seed in 0..sweep::size(3, 100) {
         for delay in [QUICK, SLOW] {
             let mut viewer = Viewer::with_city(seed);
             viewer.start(demonstration);

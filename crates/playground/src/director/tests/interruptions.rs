@@ -155,7 +155,7 @@ fn nodes_with_role(view: &View, role: RoleView) -> Vec<&NodeView> {
 /// Interrupts the demonstration at random, and asserts that the captions, the header, the cards,
 /// and the suggestions always agree with the cluster.
 fn assert_screen_is_accurate_despite_interruptions(demonstration: Demonstration) {
-    for seed in (0..sweep::size(5, 200)).chain(REGRESSION_SEEDS) {
+    for seed in (0..sweep::size(2, 200)).chain(REGRESSION_SEEDS) {
         println!("lecture {seed}");
         Lecture::run(demonstration, seed);
     }

@@ -24,11 +24,17 @@ fn seeking_to_just_after_a_keyframe_restores_the_event_log_and_traces() {
     let mut playground = busy_cluster();
     apply_and_wait(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
+    let mut frame = 0;
     while playground.instant().events < 3 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 90);
-        stops.push(visible_state(&playground));
+
+        // The small sweep stops only in the first quarter of the way to the next keyframe.
+        let since_keyframe = playground.instant().events % INITIAL_KEYFRAME_INTERVAL;
+        if sweep::is_full() || frame % 5 == 0 && since_keyframe < INITIAL_KEYFRAME_INTERVAL / 4 {
+            stops.push(visible_state(&playground));
+        }
+        frame += 1;
     }
-    let stops: Vec<_> = sweep::sample(5, stops).collect();
 
     // The hard case is a stop so soon after a keyframe that a replay from there would be
     // incomplete.

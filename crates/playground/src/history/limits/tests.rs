@@ -5,6 +5,7 @@ use expect_test::expect;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_script::recording::{LIMITS, Limits};
 use kvorum_sim::cluster::Action;
+use test_support::sweep;
 
 use super::*;
 use crate::formats::{Archive, Bookmark};
@@ -171,14 +172,15 @@ fn a_run_with_the_maximum_number_of_branches_cannot_fork() {
 
 #[test]
 fn the_saved_size_of_a_branch_and_of_a_run_is_limited() {
-    let mut playground = real_time_playground(3, 7);
+    let branch_bytes = sweep::size(LIMITS.branch_bytes / 10, LIMITS.branch_bytes);
+    let mut playground = with_limits(|limits| limits.branch_bytes = branch_bytes);
 
     // Write large values until the branch is full. Escapes and two-byte characters make their saved
     // size differ from their length.
+    let value = r"\\üü".repeat(branch_bytes / 400);
     let mut writes = 0;
     let full = loop {
-        let value: String = (0..30_000).map(|at| if at % 3 == 0 { '"' } else { 'ü' }).collect();
-        let line = format!("set a {:?}", format!("{writes}{value}").replace('"', "\\\\"));
+        let line = format!("set a {:?}", format!("{writes}{value}"));
         match playground.apply(Input::Console(line)) {
             Ok(()) => writes += 1,
             Err(problem) => break problem,
@@ -188,11 +190,12 @@ fn the_saved_size_of_a_branch_and_of_a_run_is_limited() {
 
     // The branch got close to the limit, and it still reopens.
     let bytes = playground.archive().to_string().len();
-    assert!(writes > 40 && bytes > LIMITS.branch_bytes - 200_000, "{writes} writes, {bytes} bytes");
+    let is_close = (branch_bytes * 95 / 100 + 1..=branch_bytes).contains(&bytes);
+    assert!(writes > 40 && is_close, "{writes} writes, {bytes} bytes");
     assert_reopens(&playground);
 
     // Undoing creates a fork that repeats most of the text, so it fails if the run has no room...
-    playground.context.run.branches[0].history.limits.bytes = LIMITS.branch_bytes;
+    playground.context.run.branches[0].history.limits.bytes = branch_bytes;
     assert_eq!(playground.apply(Input::Undo), Err(Problem::Full(Limit::Bytes)));
 
     // ...and succeeds under the default limits.

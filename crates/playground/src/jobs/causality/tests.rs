@@ -382,7 +382,7 @@ fn the_why_command_rejects_an_unknown_subject() {
 #[test]
 fn every_answer_is_causally_closed() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts");
-    for script in sweep::sample(2, test_support::folder::list_entries(folder)) {
+    for script in sweep::sample(6, test_support::folder::list_entries(folder)) {
         let mut playground = playground_after_script(&std::fs::read_to_string(&script).unwrap());
 
         for node in playground.view().nodes {

@@ -3,7 +3,7 @@
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::view::{MessageFilter, Shape, Speed};
+use kvorum_playground::view::{MessageFilter, Shape, Speed, Traffic};
 use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_raft::{MessageKind, NodeId};
 use test_support::sweep;
@@ -47,6 +47,9 @@ fn check_run(seed: u64) -> usize {
     let mut playground = Playground::new(node_count, seed);
     playground.apply(Input::Speed(Speed::new(100))).unwrap();
 
+    // A frame of a large cluster has so many messages that the small sweep skips most of them.
+    let frames_per_check = if node_count > 9 { sweep::size(4, 1) } else { 1 };
+
     let mut label_count = 0;
     let commands =
         ["timeout n1", "set city Oslo &", "partition n1", "get city &", "heal", "kill n1"];
@@ -55,15 +58,20 @@ fn check_run(seed: u64) -> usize {
         let _ = playground.apply(Input::Console(command.to_string()));
         let screens = SCREENS.map(|lay_out| Screen::new(&playground, lay_out));
 
-        for _ in 0..FRAMES_PER_COMMAND {
+        for frame in 0..FRAMES_PER_COMMAND {
             playground.apply(Input::Play).unwrap();
             playground.apply(Input::Advance(RealTime::from_millis(rng.range(20..=150)))).unwrap();
+            if frame % frames_per_check != 0 {
+                continue;
+            }
+
+            let traffic = playground.traffic();
             for screen in &screens {
                 let width = screen.layout.width;
                 let case =
                     format!("seed {seed}, {} after `{command}`, {width} px", playground.now());
                 label_count +=
-                    screen.check_frame(&playground, random_display_options(&mut rng), &case);
+                    screen.check_frame(traffic.clone(), random_display_options(&mut rng), &case);
             }
         }
     }
@@ -85,6 +93,8 @@ fn random_display_options(rng: &mut Rng) -> MessageDisplayOptions<'static> {
 struct Screen {
     layout: Layout,
     grounds: Grounds,
+    /// The cards with their badges, the controls, and the names of the sides.
+    fixed_areas: Vec<Rect>,
 }
 
 impl Screen {
@@ -96,18 +106,30 @@ impl Screen {
 
         let needs = ClientNeeds { has_user_request: true, ..ClientNeeds::default() };
         let layout = with_large_clients(&apart.unwrap_or(whole), needs);
-        Self { layout, grounds: grounds.unwrap_or_default() }
+        let grounds = grounds.unwrap_or_default();
+
+        let with_badges = |card: &Rect| Rect {
+            y: card.y + BADGE_HEIGHT / 2.0,
+            height: card.height + BADGE_HEIGHT,
+            ..*card
+        };
+        let cards = layout.nodes.values().map(with_badges);
+        let fixed_areas = cards
+            .chain(layout.buttons())
+            .chain([layout.you, layout.add_client])
+            .chain(grounds.names.clone())
+            .collect();
+        Self { layout, grounds, fixed_areas }
     }
 
     /// Returns the number of labels and callouts in the frame.
     fn check_frame(
         &self,
-        playground: &Playground,
+        mut traffic: Traffic,
         options: MessageDisplayOptions,
         case: &str,
     ) -> usize {
-        let Self { layout, grounds } = self;
-        let mut traffic = playground.traffic();
+        let Self { layout, grounds, fixed_areas } = self;
         label_messages(&mut traffic.messages, layout);
         stop_at_cracks(&mut traffic.messages, layout, &grounds.cracks);
 
@@ -122,9 +144,10 @@ impl Screen {
         );
 
         for flying in &drawn {
-            assert_eq!(is_pill(flying), !flying.label.is_empty(), "{case}: {flying:?}");
+            let has_label = !flying.label.is_empty();
+            assert_eq!(is_pill(flying), has_label, "{case}: {flying:?}");
             labels.extend(flying.callout_area());
-            if is_pill(flying) {
+            if has_label {
                 let copies = drawn.iter().filter(|other| {
                     other.label == flying.label && other.message.shape == flying.message.shape
                 });
@@ -143,27 +166,11 @@ impl Screen {
 
         for (index, label) in labels.iter().enumerate() {
             assert!(self.is_inside_margin(label), "{case}: {label:?} is in the margin");
-            for other in self.fixed_areas().iter().chain(&labels[..index]) {
+            for other in fixed_areas.iter().chain(&labels[..index]) {
                 assert!(!label.crowds(other, 0.0), "{case}: {label:?} covers {other:?}");
             }
         }
         labels.len()
-    }
-
-    /// The cards with their badges, the controls, and the names of the sides.
-    fn fixed_areas(&self) -> Vec<Rect> {
-        let layout = &self.layout;
-        let with_badges = |card: &Rect| Rect {
-            y: card.y + BADGE_HEIGHT / 2.0,
-            height: card.height + BADGE_HEIGHT,
-            ..*card
-        };
-        let cards = layout.nodes.values().map(with_badges);
-        cards
-            .chain(layout.buttons())
-            .chain([layout.you, layout.add_client])
-            .chain(self.grounds.names.clone())
-            .collect()
     }
 
     fn is_inside_margin(&self, label: &Rect) -> bool {

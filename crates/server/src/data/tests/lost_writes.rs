@@ -2,6 +2,8 @@
 
 use std::sync::mpsc::channel;
 
+use test_support::sweep;
+
 use super::faults::{FaultyDisk, Operation as FileOperation};
 use super::*;
 
@@ -47,7 +49,8 @@ fn a_journal_that_is_cut_or_zeroed_from_any_offset_is_rejected() {
         let whole = fs::read_to_string(&file).unwrap();
 
         let near_boundaries = record_offsets(&whole).flat_map(|start| start - 1..=start + 1);
-        for end in (0..whole.len()).step_by(17).chain(near_boundaries).chain([whole.len() - 1]) {
+        let anywhere = sweep::sample(5, (0..whole.len()).step_by(17));
+        for end in anywhere.chain(near_boundaries).chain([whole.len() - 1]) {
             for zeros in [0, whole.len() - end] {
                 fs::write(&file, [&whole.as_bytes()[..end], &vec![0; zeros]].concat()).unwrap();
                 assert_loss_is_noticed(folder.path(), &format!("{end} bytes and {zeros} zeros"));

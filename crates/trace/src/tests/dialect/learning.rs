@@ -153,8 +153,9 @@ fn a_program_that_breaks_a_voting_rule_is_caught_despite_random_names() {
     let pairs = plain_styles().flat_map(|style| mistakes.map(|mistake| (style, mistake)));
 
     for (style, (mistake, property)) in sweep::sample(9, pairs) {
-        // The mistake causes a violation only in some runs, so try many seeds.
-        let is_found = (0..60).any(|seed| {
+        // The mistake causes a violation only in some runs, so try many seeds. Seed 3 goes first,
+        // because it's enough for the small sweep.
+        let is_found = (3..60).chain(0..3).any(|seed| {
             let mut world = world_with_random_names(style, Some(mistake), seed);
             alternate_healthy_and_faulty_periods(&mut world);
             violated_properties(&world.watcher.observation()).contains(&property)

@@ -113,9 +113,12 @@ fn a_server_that_starts_on_a_full_disk_is_unhealthy_before_its_first_write() {
 fn reads_work_and_errors_name_the_space_on_a_disk_of_any_size() {
     const MAX_FAILED_WRITES: usize = 6;
 
-    for seed in 0..sweep::size(12, 300) {
+    let large_disk_bytes = sweep::size(8_000_000, 24_000_000);
+
+    // Seed 11 is the first with a large disk.
+    for seed in sweep::size(vec![0, 1, 2, 11], (0..300).collect()) {
         let mut rng = Rng::new(seed, 0);
-        let max_disk_bytes = if seed % 12 == 11 { 24_000_000 } else { 2_000_000 };
+        let max_disk_bytes = if seed % 12 == 11 { large_disk_bytes } else { 2_000_000 };
         let disk_bytes = rng.range(0..=max_disk_bytes) as usize;
         println!("seed {seed}: a disk of {disk_bytes} bytes");
 
