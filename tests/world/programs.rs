@@ -1,6 +1,5 @@
 //! The simulation's guarantees to nodes that run a program. The programs here are written in Rust,
 //! and a stub engine selects them by name.
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::sync::Arc;
 
