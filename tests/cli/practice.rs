@@ -168,7 +168,7 @@ fn an_unknown_generator_version_is_rejected() {
 
 #[test]
 fn practice_exits_quietly_when_its_output_pipe_is_closed() {
-    let mut command = binary::command(&["practice", "--seed", "1", "--count", "10000", "--json"]);
+    let mut command = binary::command(&["practice", "--seed", "1", "--count", "500", "--json"]);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
 
     drop(child.stdout.take());

@@ -1,7 +1,8 @@
 //! The steps that test Kvorum without a browser.
 //!
-//! A test that needs more than Rust is marked `#[ignore]`, so a plain `cargo test` skips it.
-//! `labs` and `outside` run some of those tests by name, and `processes` runs all the others.
+//! A test that's too slow for CI or needs more than Rust is marked `#[ignore]`, so a plain
+//! `cargo test` skips it. `diagnosis`, `labs`, and `outside` run some of those tests by name, and
+//! `processes` runs all the others.
 
 use std::env;
 use std::process::Command;
@@ -18,6 +19,9 @@ use crate::tools::prerequisites::Prerequisite;
 /// Parts of the names of the tests that need Go.
 const LAB_TESTS: [&str; 3] =
     ["test_command::lab::", "go_standard_library", "saved_copies_of_a_run_replay_identically"];
+
+/// The modules that search many faulty programs, and check what each failure is blamed on.
+const DIAGNOSIS_TESTS: [&str; 2] = ["raft::names::", "raft::students::"];
 
 /// The test that reads the file whose path is in [`TRACE_VARIABLE`].
 const OUTSIDE_TEST: &str = "raft_trace::the_example_of_the_library";
@@ -56,12 +60,17 @@ pub(super) fn test_commands(job: &mut Job<'_>) -> Result<()> {
 
 pub(super) fn test_processes(job: &mut Job<'_>) -> Result<()> {
     let mut options = vec!["--ignored", "--skip", OUTSIDE_TEST];
-    options.extend(LAB_TESTS.iter().flat_map(|name| ["--skip", name]));
+    options.extend(LAB_TESTS.iter().chain(&DIAGNOSIS_TESTS).flat_map(|name| ["--skip", name]));
 
     job.log.run(&mut commands::build_examples(job.toolbox, Set::Commands)?)?;
     let crates = job.test(cargo_test(job, Set::Crates)?.arg("--tests"), &options, &[]);
     let commands = job.test(cargo_test(job, Set::Commands)?.arg("--tests"), &options, &[]);
     crates.and(commands)
+}
+
+pub(super) fn test_diagnosis(job: &mut Job<'_>) -> Result<()> {
+    let mut command = cargo_test(job, Set::Commands)?;
+    job.test(command.args(["--test", "programs"]), &["--ignored"], &DIAGNOSIS_TESTS)
 }
 
 /// Runs the tests that need Go. It also lints the code that calls Wasmtime, which no step in CI

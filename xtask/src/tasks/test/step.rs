@@ -251,6 +251,15 @@ pub(super) const STEPS: &[Step] = &[
         run: |job| job.log.run(&mut commands::cargo_doc(job.toolbox)?),
     },
     Step {
+        name: "diagnosis",
+        description: "test how mistakes in students' programs are found and explained",
+        suite: Suite::Thorough,
+        lane: Lane::Native,
+        has_tests: true,
+        needs: Vec::new,
+        run: native::test_diagnosis,
+    },
+    Step {
         name: "outside",
         description: "check a trace published by another project",
         suite: Suite::Thorough,

@@ -29,6 +29,7 @@ const NO_FIELDS_FOUND: &str =
     "Kvorum found none of Raft's fields. You can identify them with `raftFields`.";
 
 #[test]
+#[ignore = "thorough"]
 fn the_fields_of_every_style_are_found() {
     for (name, program) in styles::all() {
         let role = if name.contains("flags") { "leads" } else { "role" };
@@ -48,6 +49,7 @@ fn the_fields_of_every_style_are_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn other_protocols_are_not_taken_for_raft() {
     for name in ["quorum", "two-phase-commit"] {
         assert_eq!(detected_fields(&Example::program(name).unwrap()), NO_FIELDS_FOUND, "{name}");
@@ -55,12 +57,14 @@ fn other_protocols_are_not_taken_for_raft() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn only_a_role_is_detected_in_paxos_and_primary_backup() {
     expect!["Kvorum uses `state` as the role. It found no term, vote, log, or commit index. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&Example::program("paxos").unwrap()));
     expect!["Kvorum uses `state` as the role. It found no term, vote, log, or commit index. You can identify missing fields with `raftFields`."].assert_eq(&detected_fields(&Example::program("primary-backup").unwrap()));
 }
 
 #[test]
+#[ignore = "thorough"]
 fn raft_fields_overrides_the_detected_fields() {
     let declaring =
         |fields: &str| edited(OWN_NAMES, &[("({\n", &format!("({{ raftFields: {fields},\n"))]);
@@ -72,6 +76,7 @@ fn raft_fields_overrides_the_detected_fields() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_log_compacted_without_updating_an_offset_is_not_checked() {
     let compacts =
         "if (this.applied === 40) this.persistent.entries.splice(0, 40);\n  },\n\n  request(";
@@ -82,6 +87,7 @@ fn a_log_compacted_without_updating_an_offset_is_not_checked() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn every_correct_style_passes_a_partition_and_restarts() {
     let mut wrong = Vec::new();
 
@@ -98,6 +104,7 @@ fn every_correct_style_passes_a_partition_and_restarts() {
 
 /// `KVORUM_SWEEPS=full STORMS=300 cargo test --test programs names::trials` runs more seeds.
 #[test]
+#[ignore = "thorough"]
 fn trials_report_nothing_for_correct_styles() {
     let trials = trial_count(1);
 
@@ -110,6 +117,7 @@ fn trials_report_nothing_for_correct_styles() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_mistake_is_blamed_on_the_same_line_after_renaming_fields() {
     let mut wrong = Vec::new();
 
@@ -139,6 +147,7 @@ fn a_mistake_is_blamed_on_the_same_line_after_renaming_fields() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_second_vote_is_found_despite_custom_field_names() {
     let program = edited(OWN_NAMES, &[("(p.vote === null || p.vote === from)", "true")]);
     let run = run_program(&program, "timeout n1\ntimeout n2\nwait 60ms").unwrap();
@@ -148,6 +157,7 @@ fn a_second_vote_is_found_despite_custom_field_names() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn the_figure_8_bug_is_found_despite_custom_field_names() {
     let program = edited(OWN_NAMES, &[(" && p.entries[n - 1].t === p.term", "")]);
     let step = (0..8).find_map(|seed| run_seed(&program, seed).wrong_step).unwrap();
@@ -157,6 +167,7 @@ fn the_figure_8_bug_is_found_despite_custom_field_names() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_missing_save_is_found_when_state_is_saved_as_one_string() {
     let (_, program) = styles::all().into_iter().find(|it| it.0.contains("one text")).unwrap();
     let wrong_step_without_save = |saves: &str| {
@@ -178,6 +189,7 @@ fn a_missing_save_is_found_when_state_is_saved_as_one_string() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn truncating_the_log_without_a_conflict_is_blamed_on_its_line() {
     let cut = [(" && this.termAt(index) !== entry.term) this.log.length", ") this.log.length")];
     let program = edited(PAPER_NAMES, &cut);
@@ -187,6 +199,7 @@ fn truncating_the_log_without_a_conflict_is_blamed_on_its_line() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_mistake_in_a_class_gets_its_line() {
     let program = edited(OWN_NAMES, &[("(p.vote === null || p.vote === from)", "true")]);
     let run = run_program(&as_class(&program), "timeout n1\ntimeout n2\nwait 60ms").unwrap();
@@ -195,6 +208,7 @@ fn a_mistake_in_a_class_gets_its_line() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_constant_in_a_message_is_not_taken_for_its_term() {
     let script = "wait leader\nset a 1\nkill n2\nset a 2\nrestart n2\nwait 200ms\nexpect holds";
 
@@ -209,6 +223,7 @@ fn a_constant_in_a_message_is_not_taken_for_its_term() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_vote_may_be_repeated_after_the_log_has_grown() {
     let repeats = [("=== from) && upToDate", "=== from) && (upToDate || this.votedFor === from)")];
     let script = "timeout n1\nwait 5ms\nduplicate RequestVote n1 -> n2
@@ -224,6 +239,7 @@ fn a_vote_may_be_repeated_after_the_log_has_grown() {
 
 /// Votes count from 0 or from 1, so the saved constants 0 and 1 could be mistaken for them.
 #[test]
+#[ignore = "thorough"]
 fn a_numeric_vote_is_detected_next_to_constants_on_disk() {
     let constants = [
         ("node.save([this.term", "node.save([0, 1, this.term"),
@@ -255,6 +271,7 @@ fn a_numeric_vote_is_detected_next_to_constants_on_disk() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_single_entry_in_a_message_is_checked_like_a_list() {
     let with_previous =
         ("prevIdx), slot,", "prevIdx), before: this.slots[prevIdx - 1] ?? null, slot,");

@@ -65,6 +65,7 @@ fn explain_wrong_step(program: &str, script: &str) -> Explanation {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn the_search_reports_nothing_for_correct_programs() {
     for program in [LAB_CLASS, READY_LOOP, SMALL_BATCHES, LOG_MODULE] {
         let search = steered_search(program, 0, sweep::size(4_000, 12_000));
@@ -73,6 +74,7 @@ fn the_search_reports_nothing_for_correct_programs() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_follower_may_answer_a_late_append_with_its_commit_index() {
     // n2 learns that entry 3 is committed, while the leader does not hear that n2 has it.
     let script = "network latency 2ms\ntimeout n1\nwait leader\nwait 100ms\nset a 1 via n1\nwait 100ms
@@ -83,6 +85,7 @@ fn a_follower_may_answer_a_late_append_with_its_commit_index() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_wrong_match_index_is_traced_to_the_line_that_set_it() {
     let right = "success) {\n      this.matchIndex[from] = Math.max(this.matchIndex[from], \
         reply.matchIndex);";
@@ -96,6 +99,7 @@ fn a_wrong_match_index_is_traced_to_the_line_that_set_it() {
 
 /// Without a comparator, JavaScript sorts numbers as strings.
 #[test]
+#[ignore = "thorough"]
 fn a_wrong_commit_with_correct_match_indexes_is_traced_to_the_calculation() {
     let edit = ("sort((a, b) => b - a)", "sort().reverse()");
 
@@ -105,6 +109,7 @@ fn a_wrong_commit_with_correct_match_indexes_is_traced_to_the_calculation() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_wrong_majority_size_is_traced_to_its_helper() {
     let half = "Math.ceil((node.peers.length + 1) / 2)";
 
@@ -112,6 +117,7 @@ fn a_wrong_majority_size_is_traced_to_its_helper() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn counting_a_vote_twice_is_not_blamed_on_the_majority_helper() {
     let edit = ("if (!r.granted.includes(from)) ", "");
 
@@ -121,6 +127,7 @@ fn counting_a_vote_twice_is_not_blamed_on_the_majority_helper() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_wrong_commit_in_a_helper_is_traced_to_its_caller() {
     let edit = ("if (termOf(r.hard, index) === r.hard.epoch) ", "");
 
@@ -128,6 +135,7 @@ fn a_wrong_commit_in_a_helper_is_traced_to_its_caller() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_message_from_a_helper_is_traced_to_the_line_that_made_it() {
     let whole = "{ index: Log.last_index(this.log) }";
 
@@ -135,6 +143,7 @@ fn a_message_from_a_helper_is_traced_to_the_line_that_made_it() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stale_read_from_a_new_leader_is_explained() {
     let edit = ("Math.max(this.volatile.commit, l.noopIndex)", "this.volatile.commit");
 
@@ -144,6 +153,7 @@ fn a_stale_read_from_a_new_leader_is_explained() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stale_read_from_a_deposed_leader_is_explained() {
     let edit = ("if (read.ctx <= m.ctx) ", "");
 
@@ -153,6 +163,7 @@ fn a_stale_read_from_a_deposed_leader_is_explained() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_response_to_a_request_of_an_earlier_term_is_found() {
     let edit = (
         "m.request.term !== this.persistent.term) return;\n    l.acked",
@@ -163,6 +174,7 @@ fn a_response_to_a_request_of_an_earlier_term_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_vote_that_a_heartbeat_clears_is_found() {
     let buggy = "this.volatile.leader = from; this.persistent.votedFor = null;";
     let edit = ("this.volatile.leader = from;", buggy);
@@ -171,6 +183,7 @@ fn a_vote_that_a_heartbeat_clears_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_snapshot_without_request_results_is_traced_to_its_creation() {
     let edit = (", results: { ...this.results } }", " }");
 
@@ -178,6 +191,7 @@ fn a_snapshot_without_request_results_is_traced_to_its_creation() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn merging_a_snapshot_into_the_store_is_traced_to_the_restore() {
     let merged =
         "Store.load({ values: [...this.kv.values, ...msg.image.values], seen: msg.image.seen })";
@@ -186,6 +200,7 @@ fn merging_a_snapshot_into_the_store_is_traced_to_the_restore() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_reply_for_an_overwritten_entry_is_traced_to_the_pending_write() {
     let edit = ("this.pending_writes.clear();", "");
 
@@ -198,6 +213,7 @@ fn a_reply_for_an_overwritten_entry_is_traced_to_the_pending_write() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
     let edit = ("prev < base.index", "prev <= base.index");
 
@@ -208,6 +224,7 @@ fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_candidate_that_omits_its_own_vote_is_found() {
     let buggy = "this.votes = new Set();";
     let edit = ("this.votes = new Set([node.id]);", buggy);
@@ -218,6 +235,7 @@ fn a_candidate_that_omits_its_own_vote_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_queued_stale_read_is_traced_to_the_condition_that_admitted_it() {
     let edit = (" || this.at(this.committed).term !== this.term) return;", ") return;");
 
@@ -230,6 +248,7 @@ fn a_queued_stale_read_is_traced_to_the_condition_that_admitted_it() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_vote_that_a_shared_function_clears_is_traced_to_its_call() {
     let buggy = "this.becomeFollower(m.term); this.lead = from;";
     let edit = ("this.role = \"follower\";\n      this.lead = from;", buggy);
@@ -238,6 +257,7 @@ fn a_vote_that_a_shared_function_clears_is_traced_to_its_call() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_missing_save_is_reported_at_the_last_state_change() {
     let edit = ("restore(s);\n    persist(s, node);", "restore(s);");
 
@@ -247,6 +267,7 @@ fn a_missing_save_is_reported_at_the_last_state_change() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_candidate_that_never_retries_is_traced_to_its_timeout_check() {
     let only_follower = "this.role === \"follower\" && this.elapsed >= this.deadline";
 
@@ -254,6 +275,7 @@ fn a_candidate_that_never_retries_is_traced_to_its_timeout_check() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stall_is_not_blamed_on_a_leader_without_a_majority() {
     let edit = (
         "(msg.lastLogTerm === myTerm && msg.lastLogIndex < lastIndex(s))",
@@ -275,6 +297,7 @@ fn a_stall_is_not_blamed_on_a_leader_without_a_majority() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn an_exception_is_traced_to_the_last_write_of_the_index_it_reads() {
     let buggy = "= this.matchIndex[from] + 2;";
     let edit = ("= this.matchIndex[from] + 1;", buggy);
@@ -283,6 +306,7 @@ fn an_exception_is_traced_to_the_last_write_of_the_index_it_reads() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
     let edit =
         ("<= this.commitIndex) return node.send(from, reply);", "<= this.commitIndex) return;");
@@ -294,6 +318,7 @@ fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_missing_timer_is_traced_to_the_change_of_role() {
     let edit = ("if (this.role === \"leader\") this.resetElection(node);", "");
 
@@ -303,6 +328,7 @@ fn a_missing_timer_is_traced_to_the_change_of_role() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn an_unset_applied_index_is_traced_to_the_neighboring_assignment() {
     let edit = ("s.applied = s.disk.offset;", "");
 
@@ -313,6 +339,7 @@ fn an_unset_applied_index_is_traced_to_the_neighboring_assignment() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn an_unset_snapshot_term_is_traced_to_the_line_that_sets_the_offset() {
     // Each read begins another exchange without end, so the flood comes soon.
     let writes = (1..=15).map(|it| format!("set k {it} via n1\n")).collect::<String>();
@@ -327,6 +354,7 @@ fn an_unset_snapshot_term_is_traced_to_the_line_that_sets_the_offset() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_next_index_beyond_the_log_is_traced_to_the_followers_hint() {
     let edit = ("m.prev > top(d) ? top(d) + 1 : s.commit + 1", "top(d) + 1");
     let writes: String = (1..=9).map(|it| format!("as c{it} set k {it} via n1 &\n")).collect();
@@ -344,6 +372,7 @@ fn a_next_index_beyond_the_log_is_traced_to_the_followers_hint() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_leftover_next_index_is_traced_to_the_election() {
     let right = "this.nextIndex[p] = this.last().index + 1;";
     let wrong = format!("if (!(p in this.nextIndex)) {right}");
@@ -353,6 +382,7 @@ fn a_leftover_next_index_is_traced_to_the_election() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stale_read_is_traced_to_acknowledgments_of_an_earlier_term() {
     let buggy = "this.seq = 0; if (!(p in this.ackedSeq)) this.ackedSeq[p] = 0;";
     let edit = ("this.ackedSeq[p] = 0;", buggy);
@@ -362,6 +392,7 @@ fn a_stale_read_is_traced_to_acknowledgments_of_an_earlier_term() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn committing_the_whole_log_on_restart_is_traced_to_its_line() {
     let buggy = "restore(this); this.commit = top(this.disk);";
     let edit = ("restore(this);", buggy);
@@ -373,6 +404,7 @@ fn committing_the_whole_log_on_restart_is_traced_to_its_line() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_reply_to_an_uncommitted_request_is_traced_to_its_line() {
     let right = "if (id in this.done) return node.reply(id, this.done[id]);";
     let wrong = "if (this.waiting[id]) return node.reply(id, this.kv[op.key] ?? null);";
@@ -382,6 +414,7 @@ fn a_reply_to_an_uncommitted_request_is_traced_to_its_line() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_log_with_only_its_dummy_is_shown_as_empty() {
     let edit = ("if (args.entries.length > 0) this.persist(node);", "");
     let runner = run_with_leader(&edited(GO_LAB, &[edit]), "set k 1");
@@ -391,6 +424,7 @@ fn a_log_with_only_its_dummy_is_shown_as_empty() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_restart_that_breaks_a_property_is_traced_to_the_last_save() {
     let edit = (
         "s.disk.snapshot = snapshot;\n  persist(s, node);\n}\n\nfunction restore",
@@ -406,6 +440,7 @@ fn a_restart_that_breaks_a_property_is_traced_to_the_last_save() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_save_after_the_response_is_named() {
     let save = "if (args.entries.length > 0) this.persist(node);";
     let answer = "this.answer(node, from, args, true, lastNew);";
@@ -418,6 +453,7 @@ fn a_save_after_the_response_is_named() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_leader_that_never_commits_is_traced_to_its_calculation() {
     let buggy = "[...[...s.progress";
     let edit = ("[top(s.disk), ...[...s.progress", buggy);
@@ -428,6 +464,7 @@ fn a_leader_that_never_commits_is_traced_to_its_calculation() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_snapshot_that_is_sent_forever_is_traced_to_its_response() {
     let wrong = "this.matchIndex[from] = Math.max(this.matchIndex[from], reply.index);";
     let right = "this.recordMatch(node, from, reply.index);\n  }\n\n  // ---- The key";
