@@ -11,7 +11,7 @@ use crate::{Outcome, Page, code, files, stories};
 
 /// Runs `kvorum export page` with `arguments`, and returns the HTML.
 pub fn export_html(arguments: &[&str]) -> String {
-    let mut command = Command::new(files::binaries_folder().join("kvorum"));
+    let mut command = Command::new(files::binaries_folder().join("kvorum-tested"));
     command.args(["export", "page", "--page", &files::app_folder()]).args(arguments);
     let output = command.output().expect("kvorum starts");
 
