@@ -420,3 +420,37 @@ fn for_firefox_and_webkit() -> Vec<Prerequisite> {
     let system = vec![Unix, OtherBrowsers, Prerequisite::Font];
     [system, for_release_build(), tools([catalog::geckodriver(), catalog::go()])].concat()
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    fn read(file: &str) -> String {
+        fs::read_to_string(crate::repository().unwrap().join(file)).unwrap()
+    }
+
+    fn thorough_steps() -> impl Iterator<Item = &'static str> {
+        STEPS.iter().filter(|step| step.suite == Suite::Thorough).map(|step| step.name)
+    }
+
+    #[test]
+    fn the_weekly_workflow_runs_every_thorough_step() {
+        let workflow = read(".github/workflows/test.yml");
+
+        for name in thorough_steps() {
+            let is_listed = workflow.lines().any(|line| line.trim() == format!("- {name}"));
+            assert!(is_listed, "Add `{name}` to the matrix in test.yml.");
+        }
+    }
+
+    #[test]
+    fn the_guide_for_contributors_says_when_to_run_every_thorough_step() {
+        let guide = read("CONTRIBUTING.md");
+
+        for name in thorough_steps() {
+            assert!(guide.contains(&format!("`{name}`")), "Add `{name}` to CONTRIBUTING.md.");
+        }
+    }
+}
