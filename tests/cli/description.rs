@@ -2,7 +2,12 @@
 
 use crate::binary;
 
-const DESCRIPTION: &str = env!("CARGO_PKG_DESCRIPTION");
+/// The description of the `kvorum` package.
+fn description() -> &'static str {
+    let mut lines = include_str!("../../Cargo.toml").lines();
+    let quoted = lines.find_map(|line| line.strip_prefix("description = "));
+    quoted.expect("the package has a description").trim_matches('"')
+}
 
 /// Joins wrapped lines, and ignores case so that the description can appear within a sentence.
 fn normalize(text: &str) -> String {
@@ -13,12 +18,12 @@ fn normalize(text: &str) -> String {
 fn the_help_starts_with_the_packages_description() {
     let help = String::from_utf8(binary::run(&["--help"]).stdout).unwrap();
 
-    assert!(normalize(&help).starts_with(&normalize(DESCRIPTION)), "{help}");
+    assert!(normalize(&help).starts_with(&normalize(description())), "{help}");
 }
 
 #[test]
 fn the_readme_starts_with_the_packages_description() {
     let readme = normalize(include_str!("../../README.md"));
 
-    assert!(readme.starts_with(&normalize(&format!("# Kvorum Kvorum is {DESCRIPTION}."))));
+    assert!(readme.starts_with(&normalize(&format!("# Kvorum Kvorum is {}.", description()))));
 }

@@ -127,18 +127,6 @@ impl Browser {
             Brand::Edge => json!({ "ms:edgeOptions": options }),
         })
     }
-
-    /// Returns the browser's real executable. On Debian, the command in `/usr/bin` is only a script
-    /// that starts the browser as a child process.
-    pub(crate) fn real_executable(&self) -> PathBuf {
-        if let Ok(name) = self.executable.strip_prefix("/usr/bin") {
-            let executable = Path::new("/usr/lib/chromium").join(name);
-            if executable.is_file() {
-                return executable;
-            }
-        }
-        self.executable.clone()
-    }
 }
 
 /// Looks for a browser with a matching driver. If the user has chosen either one with an
