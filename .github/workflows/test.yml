@@ -120,6 +120,7 @@ jobs:
           - trunk-latest
           - trunk-release
           - wasm-pack
+          - install
           - windows
     runs-on: ubuntu-latest
     container: rust:1.100-bookworm

@@ -1,6 +1,6 @@
 //! Implements `cargo xtask release --check-install`, which installs the `kvorum` command from the
 //! last commit using only Rust and a C toolchain, and checks that it works. That takes minutes, so
-//! it isn't part of `cargo xtask test`.
+//! CI doesn't run it, but it's the `install` step of `cargo xtask test thorough`.
 
 #![expect(
     clippy::disallowed_methods,

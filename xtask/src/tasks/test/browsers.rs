@@ -6,8 +6,8 @@
 use anyhow::Result;
 
 use super::commands;
+use super::job::Job;
 use super::sets::Set;
-use super::step::Job;
 use crate::tasks::serve;
 use crate::tools::browser::Browser;
 

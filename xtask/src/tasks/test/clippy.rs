@@ -6,9 +6,9 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 
 use super::commands::{self, Compiler};
+use super::job::Job;
 use super::log::StepLog;
 use super::sets::Set;
-use super::step::Job;
 use crate::tasks::windows;
 use crate::tools::{Toolbox, rust};
 

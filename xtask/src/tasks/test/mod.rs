@@ -19,6 +19,7 @@ mod browsers;
 mod clippy;
 pub(crate) mod commands;
 mod go;
+mod job;
 mod linters;
 mod log;
 mod native;
@@ -36,9 +37,10 @@ use std::{env, thread};
 use anyhow::{Result, ensure};
 
 use self::commands::Compiler;
+use self::job::Job;
 use self::log::StepLog;
 use self::selection::Selection;
-use self::step::{BUNDLE, Job, Lane, STEPS, Step, Suite};
+use self::step::{BUNDLE, Lane, STEPS, Step, Suite};
 use self::summary::{Outcome, Summary};
 use crate::app::build::is_release_outdated;
 use crate::output::prefix::DownloadFailed;
@@ -66,7 +68,8 @@ pub(crate) fn run(root: &Path, words: &[String], skipped_steps: &[String]) -> Re
     let filters = &run.selection.filters;
     ensure!(
         filters.is_empty() || summary.passed_tests() > 0,
-        "No test names contain `{}`.",
+        "None of these steps has a test whose name contains `{}`. Slower tests are in other steps, \
+         which `cargo xtask test --help` lists.",
         filters.join("` or `")
     );
     Ok(())

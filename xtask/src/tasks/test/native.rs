@@ -11,8 +11,8 @@ use anyhow::Result;
 
 use super::clippy;
 use super::commands::{self, Compiler};
+use super::job::Job;
 use super::sets::Set;
-use super::step::Job;
 use crate::tools::etcd_3_5;
 use crate::tools::prerequisites::Prerequisite;
 

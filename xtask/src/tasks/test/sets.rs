@@ -108,6 +108,14 @@ mod tests {
         assert!(includes(&dependency_tree(&Set::Labs.cargo_arguments()), "wasmtime"));
     }
 
+    /// No set selects the `kvorum` command of the root package, because it needs Wasmtime.
+    #[test]
+    fn the_installed_command_can_run_go_labs() {
+        let tree = dependency_tree(&split_arguments("--package=kvorum --edges=no-dev"));
+
+        assert!(includes(&tree, "kvorum-cli") && includes(&tree, "wasmtime"), "{tree:?}");
+    }
+
     fn split_arguments(line: &str) -> Vec<String> {
         line.split(' ').map(String::from).collect()
     }

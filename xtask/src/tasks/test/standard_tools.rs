@@ -5,8 +5,8 @@ use anyhow::{Result, ensure};
 
 use super::browsers::TRUNK;
 use super::commands;
+use super::job::Job;
 use super::sets::Set;
-use super::step::Job;
 use crate::tools::browser::Browser;
 use crate::tools::{oldest_trunk, prerequisites};
 

@@ -1,18 +1,16 @@
 //! Defines the steps of `cargo xtask test`: what each one needs, what it runs, and when.
 
-use std::process::Command;
+use anyhow::Result;
 
-use anyhow::{Result, ensure};
-
-use super::commands::{self, Compiler};
-use super::log::StepLog;
-use super::{browsers, clippy, go, linters, native, standard_tools};
+use super::job::Job;
+use super::{browsers, clippy, commands, go, linters, native, standard_tools};
 use crate::app::build::build_release;
+use crate::install_check;
 use crate::tools::prerequisites::Prerequisite::{self, OtherBrowsers, Rust, System, Unix};
 use crate::tools::prerequisites::{for_release_build, for_trunk, rust_target, tools};
 use crate::tools::rust::ToolchainComponent::{Clippy, Rustfmt};
 use crate::tools::system::{CURL, GIT, NODE, OPENSSL, PYTHON};
-use crate::tools::{self as catalog, Toolbox, WASM_TARGET, WINDOWS_TARGET};
+use crate::tools::{self as catalog, WASM_TARGET, WINDOWS_TARGET};
 
 /// One check that `cargo xtask test` can run.
 pub(super) struct Step {
@@ -52,36 +50,6 @@ pub(super) enum Lane {
     Browser,
     /// Steps that build the app or the binaries again with other settings.
     Last,
-}
-
-/// What a step works with while it runs.
-pub(super) struct Job<'a> {
-    pub(super) toolbox: &'a Toolbox,
-    pub(super) compiler: Compiler,
-    /// The parts of test names that the user asked for.
-    pub(super) filters: &'a [String],
-    pub(super) log: StepLog,
-}
-
-impl Job<'_> {
-    /// Runs a `cargo test` command, and passes `options` to its tests. `names` choose the tests,
-    /// unless the user gave filters. If both are empty, all of the tests run.
-    pub(super) fn test(
-        &mut self,
-        command: &mut Command,
-        options: &[&str],
-        names: &[&str],
-    ) -> Result<()> {
-        command.args(["--no-fail-fast", "--"]).args(options);
-        if !self.filters.is_empty() {
-            return self.log.run(command.args(self.filters));
-        }
-
-        let passed_before = self.log.passed_tests();
-        self.log.run(command.args(names))?;
-        ensure!(self.log.passed_tests() > passed_before, "No tests ran.");
-        Ok(())
-    }
 }
 
 impl Step {
@@ -375,6 +343,15 @@ pub(super) const STEPS: &[Step] = &[
         has_tests: false,
         needs: || [for_wasm_tests(), tools([catalog::wasm_pack()])].concat(),
         run: standard_tools::test_with_wasm_pack,
+    },
+    Step {
+        name: "install",
+        description: "check that `cargo install` builds a working binary from the last commit",
+        suite: Suite::Thorough,
+        lane: Lane::Last,
+        has_tests: false,
+        needs: || vec![System("git", GIT), rust_target(WASM_TARGET)],
+        run: |job| install_check::check(job.toolbox.root()),
     },
     Step {
         name: "windows",
