@@ -34,7 +34,7 @@ mod module;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::{fs, io, panic, process, thread};
+use std::{env, fs, io, panic, process, thread};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use xtask::app::files::{add_to_head, fingerprint, linked_files};
@@ -47,6 +47,10 @@ const LATER_TXT: &str = include_str!("later.txt");
 
 /// The function that loads the deferred module synchronously.
 const LOADER: &str = "page::browser::deferred::load_now";
+
+/// If this environment variable is set, wasm-opt skips the deferred module, which takes four fifths
+/// of its time. `.ci/run` sets it.
+const QUICK_VARIABLE: &str = "KVORUM_QUICK_BUNDLE";
 
 /// Whether to optimize and minify a release. That requires Binaryen and esbuild, and thus Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,7 +90,11 @@ pub(crate) fn split_app(
     fs::write(glue_path, &app.glue)?;
 
     let (first_name, deferred_name) = thread::scope(|scope| {
-        let deferred = scope.spawn(|| write("kvorum-later", &app.modules.deferred));
+        let deferred = scope.spawn(|| {
+            let is_quick = env::var_os(QUICK_VARIABLE).is_some();
+            let minification = if is_quick { Minification::No } else { minification };
+            write_module(toolbox, minification, folder, "kvorum-later", &app.modules.deferred)
+        });
         let first_name = write("kvorum", &app.modules.first);
         (first_name, deferred.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
     });
