@@ -11,11 +11,10 @@ use crate::files::path;
 /// The folders that hold generated or downloaded files.
 const SKIPPED_FOLDERS: [&str; 3] = ["dist", "node_modules", "target"];
 
-/// The paths whose ignored tests are run by a step in `xtask/src/tasks/test`.
-const PATHS_WITH_IGNORED_TESTS: [&str; 7] = [
+/// The folders whose ignored tests are run by a step in `xtask/src/tasks/test`.
+const FOLDERS_WITH_IGNORED_TESTS: [&str; 6] = [
     "crates/cli/tests/server",
-    "crates/js/tests/programs/raft/names.rs",
-    "crates/js/tests/programs/raft/students.rs",
+    "crates/js/tests/programs/raft",
     "crates/lab",
     "crates/trace",
     "tests/cli",
@@ -102,11 +101,11 @@ fn a_test_below_an_undeclared_module_is_reported() {
 #[test]
 fn tests_are_ignored_only_where_a_step_runs_them() {
     for file in rust_files(&path("")) {
-        let has_step = PATHS_WITH_IGNORED_TESTS.iter().any(|it| file.starts_with(path(it)));
+        let has_step = FOLDERS_WITH_IGNORED_TESTS.iter().any(|it| file.starts_with(path(it)));
 
         assert!(
             has_step || !attributes(&file).iter().any(|name| name == "ignore"),
-            "No step runs the ignored tests in {}. Add one, and list the path here.",
+            "No step runs the ignored tests in {}. Add one, and list the folder here.",
             file.display()
         );
     }

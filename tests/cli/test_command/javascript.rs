@@ -285,6 +285,7 @@ fn an_unusable_target_property_or_output_file_is_explained() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn an_excluded_fault_is_not_injected_as_part_of_another_fault() {
     let folder = Folder::with_files(&[("raft.js", RAFT)]);
     let injects_pause_and_partition = |list| {
@@ -323,6 +324,7 @@ fn the_last_value_of_a_repeated_flag_wins() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn test_and_replay_both_show_the_causes_of_a_stall() {
     // The leader doesn't count its own log toward a majority.
     let program = FUNCTIONS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");

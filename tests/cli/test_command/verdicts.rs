@@ -85,6 +85,7 @@ fn a_pre_vote_deadlock_violates_liveness_and_is_not_called_a_split_vote() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn committing_entries_that_the_leader_has_not_confirmed_violates_safety() {
     // The follower commits up to the end of its own log, rather than the end of the message.
     let folder = folder_with_edit(PRE_VOTE, "min(m.settled, upto)", "min(m.settled, tip(s))");
@@ -126,6 +127,7 @@ const SAVE: &str =
     "node.save({ currentTerm: this.currentTerm, votedFor: this.votedFor, log: this.log });";
 
 #[test]
+#[ignore = "thorough"]
 fn a_raft_that_saves_nothing_is_killed_and_fails() {
     let folder = folder_with_edit(RAFT, SAVE, "");
 

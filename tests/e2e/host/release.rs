@@ -66,6 +66,7 @@ fn fetch_ok(class_url: &str, request: &str, body: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
 async fn the_linux_archive_can_host_a_class_with_nothing_else_installed() -> Outcome {
     // Pack the release, verify its checksum, and unpack it.
     let folder = TempDir::new()?;
@@ -120,6 +121,7 @@ async fn the_linux_archive_can_host_a_class_with_nothing_else_installed() -> Out
 /// `cargo binstall` looks for `NAME-VERSION-TARGET.zip`, and in it for
 /// `NAME-VERSION-TARGET/NAME.exe`.
 #[test]
+#[ignore = "thorough"]
 fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
     let folder = TempDir::new()?;
     fs::write(folder.path().join("kvorum.exe"), "the program")?;

@@ -20,8 +20,18 @@ use crate::tools::prerequisites::Prerequisite;
 const LAB_TESTS: [&str; 3] =
     ["test_command::lab::", "go_standard_library", "saved_copies_of_a_run_replay_identically"];
 
-/// The modules that search many faulty programs, and check what each failure is blamed on.
-const DIAGNOSIS_TESTS: [&str; 2] = ["raft::names::", "raft::students::"];
+/// Parts of the names of the tests that make long searches for a program's mistakes.
+const DIAGNOSIS_TESTS: [&str; 9] = [
+    "raft::mutants::",
+    "raft::names::",
+    "raft::snapshots::",
+    "raft::steered::",
+    "raft::students::",
+    "committing_entries_that_the_leader_has_not_confirmed",
+    "a_raft_that_saves_nothing_is_killed",
+    "an_excluded_fault_is_not_injected",
+    "test_and_replay_both_show_the_causes_of_a_stall",
+];
 
 /// The test that reads the file whose path is in [`TRACE_VARIABLE`].
 const OUTSIDE_TEST: &str = "raft_trace::the_example_of_the_library";
@@ -70,7 +80,11 @@ pub(super) fn test_processes(job: &mut Job<'_>) -> Result<()> {
 
 pub(super) fn test_diagnosis(job: &mut Job<'_>) -> Result<()> {
     let mut command = cargo_test(job, Set::Commands)?;
-    job.test(command.args(["--test", "programs"]), &["--ignored"], &DIAGNOSIS_TESTS)
+    job.test(
+        command.args(["--test", "programs", "--test", "cli"]),
+        &["--ignored"],
+        &DIAGNOSIS_TESTS,
+    )
 }
 
 /// Runs the tests that need Go. It also lints the code that calls Wasmtime, which no step in CI

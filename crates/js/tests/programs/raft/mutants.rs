@@ -16,6 +16,7 @@ use crate::mutation::subjects::{KEPT_RAFTS, RAFTS, gap_mutants, named_mutants, s
 use crate::mutation::survivors::Survivor;
 
 #[test]
+#[ignore = "thorough"]
 fn sampled_mutants_of_each_exercise_get_the_expected_verdicts() {
     install(&JavaScript);
     for exercise in &EXERCISES {
@@ -27,6 +28,7 @@ fn sampled_mutants_of_each_exercise_get_the_expected_verdicts() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn every_property_is_checked_and_holds_for_each_independent_raft() {
     install(&JavaScript);
     let search = Search::for_programs();
@@ -51,6 +53,7 @@ fn every_property_is_checked_and_holds_for_each_independent_raft() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn mutants_are_valid_javascript_and_keep_the_line_count() {
     for (name, program) in RAFTS.iter().chain(&KEPT_RAFTS) {
         for (name, mutant) in sample(named_mutants(name, program), 10, 0) {
@@ -61,6 +64,7 @@ fn mutants_are_valid_javascript_and_keep_the_line_count() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn each_listed_survivor_is_a_distinct_mutant_with_a_reason() {
     let rafts = RAFTS.iter().chain(&KEPT_RAFTS).flat_map(|(name, it)| named_mutants(name, it));
     let all = EXERCISES.iter().flat_map(gap_mutants).chain(rafts);
@@ -72,6 +76,7 @@ fn each_listed_survivor_is_a_distinct_mutant_with_a_reason() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn denying_every_vote_is_reported_as_a_failed_election() {
     install(&JavaScript);
     let exercise = &EXERCISES[6];

@@ -88,6 +88,7 @@ fn styles() -> [(&'static str, String); 5] {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn every_property_is_checked_and_holds_for_each_snapshot_style() {
     for (style, (name, program)) in styles().into_iter().enumerate() {
         let layout = source(&program).layout().to_string();
@@ -117,6 +118,7 @@ fn run_past_late_snapshot(edits: Edits) -> Run {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_late_first_snapshot_leaves_the_log_unchecked_instead_of_violating_a_property() {
     let run = run_past_late_snapshot(&[]);
 
@@ -126,6 +128,7 @@ fn a_late_first_snapshot_leaves_the_log_unchecked_instead_of_violating_a_propert
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_late_first_snapshot_that_loses_data_still_violates_linearizability() {
     let run = run_past_late_snapshot(&[("{ store: { ...this.store },", "{ store: {},")]);
 
@@ -134,6 +137,7 @@ fn a_late_first_snapshot_that_loses_data_still_violates_linearizability() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn the_search_reports_nothing_for_correct_snapshots_and_read_index() {
     let frequent_snapshots = [WITHOUT_DUMMY, WITH_NO_OP, &[("EVERY = 10", "EVERY = 3")]].concat();
 
@@ -155,6 +159,7 @@ fn search_for_bug(program: &str, edits: Edits) -> (Property, WrongStep, Explanat
 
 /// The edit lets a leader commit an entry from an earlier term by counting replicas.
 #[test]
+#[ignore = "thorough"]
 fn the_figure_8_bug_is_found_in_a_program_with_snapshots() {
     let (property, step, _) =
         search_for_bug(SNAPSHOTS, &[("if (at(this, n).term !== this.currentTerm) break;", "")]);
@@ -163,6 +168,7 @@ fn the_figure_8_bug_is_found_in_a_program_with_snapshots() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
     let keep = "index <= last(this) && at(this, index).term === msg.lastIncludedTerm";
     let (property, step, why) = search_for_bug(
@@ -177,6 +183,7 @@ fn a_late_snapshot_that_deletes_confirmed_entries_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn entries_that_survive_a_conflicting_snapshot_are_found() {
     let (_, step, why) =
         search_for_bug(SNAPSHOTS, &[(" && at(this, index).term === msg.lastIncludedTerm", "")]);
@@ -186,6 +193,7 @@ fn entries_that_survive_a_conflicting_snapshot_are_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn acknowledging_a_snapshot_without_saving_it_is_found() {
     let (_, step, _) = search_for_bug(
         SNAPSHOTS,
@@ -197,6 +205,7 @@ fn acknowledging_a_snapshot_without_saving_it_is_found() {
 
 /// The edit includes the write of 3 in the snapshot while it's still uncommitted.
 #[test]
+#[ignore = "thorough"]
 fn a_snapshot_of_uncommitted_entries_is_a_wrong_step() {
     let edits = [(
         "this.log = [{ term: at(this, this.lastApplied)",
@@ -212,6 +221,7 @@ fn a_snapshot_of_uncommitted_entries_is_a_wrong_step() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
     let (_, _, why) = search_for_bug(SNAPSHOTS, &[("{ ...this.snapshot.seen };", "{};")]);
 
@@ -220,6 +230,7 @@ fn a_wrong_answer_is_traced_to_the_snapshot_that_was_restored() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_snapshot_with_the_wrong_term_causes_a_stall_that_shrinks() {
     let edit = [("at(this, this.lastApplied).term }", "this.currentTerm }")];
     let search = steered_search(&edited(SNAPSHOTS, &edit), 0, 25_000);
@@ -237,6 +248,7 @@ fn a_snapshot_with_the_wrong_term_causes_a_stall_that_shrinks() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stale_read_is_traced_to_counting_an_earlier_heartbeat_round() {
     for (edit, line) in [
         (("q.round > r.round", "q.round >= r.round"), 181),
@@ -259,6 +271,7 @@ fn run_with_leader(program: &str, script: &str) -> Runner {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_wrongly_restored_store_is_blamed_first_even_if_the_key_is_short() {
     // The key `l` is also part of `null`, which occurs in the table of executed requests.
     let edit = (
@@ -277,6 +290,7 @@ fn a_wrongly_restored_store_is_blamed_first_even_if_the_key_is_short() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_stall_is_not_blamed_on_a_request_that_got_its_reply() {
     let runner = run_with_leader(SNAPSHOTS, "set a 1\nwait 5s");
 

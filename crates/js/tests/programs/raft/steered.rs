@@ -24,6 +24,7 @@ fn shrink_and_replay(search: &SteeredSearch, effort: Effort) -> WrongStep {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_response_of_an_earlier_term_is_found() {
     let only_votes = "(msg.term < this.currentTerm && msg.type === \"RequestVoteResponse\")";
     let program = edited(RAFT, &[("(msg.term < this.currentTerm)", only_votes)]);
@@ -37,6 +38,7 @@ fn a_response_of_an_earlier_term_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn a_match_index_that_survives_an_election_is_found() {
     let program = edited(RAFT, &[("matchIndex[peer] = 0", "matchIndex[peer] ??= 0")]);
     let step = shrink_and_replay(&steered_search(&program, 0, 60_000), Effort(0));
@@ -47,6 +49,7 @@ fn a_match_index_that_survives_an_election_is_found() {
 
 /// The edit lets a leader commit an entry from an earlier term by counting replicas.
 #[test]
+#[ignore = "thorough"]
 fn the_figure_8_bug_is_found_and_shrinks() {
     let program = edited(OWN_NAMES, &[(" && p.entries[n - 1].t === p.term", "")]);
     let step = shrink_and_replay(&steered_search(&program, 0, 20_000), Effort(3_000));
@@ -61,6 +64,7 @@ fn the_figure_8_bug_is_found_and_shrinks() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn deleting_an_entry_that_does_not_conflict_is_found() {
     let program = edited(raft_named("handler-table"), &[("m.after + 1 + i]", "m.after + 2 + i]")]);
 
@@ -71,6 +75,7 @@ fn deleting_an_entry_that_does_not_conflict_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn voting_for_a_log_that_is_one_entry_short_is_found() {
     let program =
         edited(raft_named("pure-helpers"), &[(">= ledger.length;", ">= ledger.length - 1;")]);
@@ -82,6 +87,7 @@ fn voting_for_a_log_that_is_one_entry_short_is_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn bugs_that_need_an_even_split_a_cas_or_an_idle_leader_are_found() {
     let program = raft_named("pure-helpers");
 
@@ -101,6 +107,7 @@ fn bugs_that_need_an_even_split_a_cas_or_an_idle_leader_are_found() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn truncating_the_log_without_a_conflict_is_blamed_on_its_line() {
     let cut = [(" && this.termAt(index) !== entry.term) this.log.length", ") this.log.length")];
     let step = shrink_and_replay(&steered_search(&edited(PAPER_NAMES, &cut), 0, 20_000), Effort(0));
@@ -110,6 +117,7 @@ fn truncating_the_log_without_a_conflict_is_blamed_on_its_line() {
 
 /// The edits add code that never runs to lines 28 and 40.
 #[test]
+#[ignore = "thorough"]
 fn a_passing_search_reports_its_step_count_and_unreached_lines() {
     let edits = [
         ("= 50;", "= Math.floor(50);"),
@@ -130,6 +138,7 @@ fn a_passing_search_reports_its_step_count_and_unreached_lines() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn pausing_and_resuming_a_search_does_not_change_its_result() {
     let whole = steered_search(RAFT, 1, 4_000);
     let mut parts = steered_search(RAFT, 1, 0);
@@ -143,6 +152,7 @@ fn pausing_and_resuming_a_search_does_not_change_its_result() {
 }
 
 #[test]
+#[ignore = "thorough"]
 fn the_search_uses_only_the_allowed_faults() {
     let choice: FaultChoice = "no-kill,no-tear,no-timeout,no-duplicate".parse().unwrap();
     let (faults, background) = choice.for_trials(&FaultKind::ALL).unwrap();
