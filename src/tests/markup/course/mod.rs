@@ -1,4 +1,4 @@
-//! What a student reads in lessons, challenges, and practice mode.
+//! Tests the markup of lessons, challenges, and practice mode.
 
 mod guide_panel;
 mod practice_screen;

@@ -1,7 +1,7 @@
 //! The steps that test the app in a browser.
 //!
 //! The `e2e` step runs the main scenarios. The other end-to-end tests are marked `#[ignore]`, and
-//! are divided by module into steps that are short enough to run alone.
+//! are divided by module into several steps, so that you can run only the ones for your change.
 
 use anyhow::Result;
 

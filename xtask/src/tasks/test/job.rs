@@ -8,7 +8,7 @@ use super::commands::Compiler;
 use super::log::StepLog;
 use crate::tools::{Toolbox, capture_output};
 
-/// What a step works with while it runs.
+/// The tools, settings, and log of a running step.
 pub(super) struct Job<'a> {
     pub(super) toolbox: &'a Toolbox,
     pub(super) compiler: Compiler,

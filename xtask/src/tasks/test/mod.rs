@@ -104,15 +104,15 @@ impl TestRun {
         }
 
         let mut summary = Summary::default();
-        let mut needs_bundle = false;
         for (step, obstacle) in steps.iter().zip(obstacles) {
-            match obstacle {
-                Some(reason) => summary.record(step, Outcome::NotRun(reason)),
-                None => needs_bundle |= step.lane == Lane::Browser,
+            if let Some(reason) = obstacle {
+                summary.record(step, Outcome::NotRun(reason));
             }
         }
 
         // Rebuild `dist/` even if the user didn't ask, or we'd test an old version of the app.
+        let needs_bundle =
+            steps.iter().any(|step| step.lane == Lane::Browser && summary.outcome(step).is_none());
         if needs_bundle && is_release_outdated(&toolbox)? {
             selection.steps.push(&BUNDLE);
         }

@@ -1,5 +1,5 @@
 //! Checks the commands that a Yew developer would try instead of `cargo xtask`. Each compiles the
-//! app again with its own settings.
+//! app again.
 
 use anyhow::{Result, ensure};
 

@@ -36,7 +36,8 @@ fn playback_millis_until(
 /// Evaluates `condition` again only after an event, because most frames have none and projecting a
 /// view is slow.
 fn after_each_event(condition: impl Fn(&Playground) -> bool) -> impl Fn(&Playground) -> bool {
-    let (checked_events, holds) = (Cell::new(None), Cell::new(false));
+    let checked_events = Cell::new(None);
+    let holds = Cell::new(false);
     move |playground| {
         let events = Some(playground.cluster().events());
         if checked_events.replace(events) != events {
