@@ -150,7 +150,7 @@ enum Command {
         accept: bool,
     },
     /// Post-process the app. Trunk runs this hook after each build
-    #[command(hide = true, alias = "seal")]
+    #[command(hide = true)]
     Postprocess,
     /// Build the JavaScript engine and the editor in the folder that Trunk serves. Trunk's hook
     /// runs this command

@@ -223,12 +223,9 @@ fn print_and_save(root: &Path, report: &mut Report, results: Report) -> Result<(
         .with_context(|| format!("Couldn't write {REPORT_FILE}."))
 }
 
-/// Returns a Cargo command that uses the profile of the release archives. Older versions have no
-/// `archive` profile, and keep those settings in `release`.
+/// Returns a Cargo command that uses the profile of the release archives.
 fn optimized_cargo(toolbox: &Toolbox, verb: &str) -> Result<Command> {
-    let manifest = fs::read_to_string(toolbox.root().join("Cargo.toml"))?;
-    let profile = if manifest.contains("[profile.archive]") { "archive" } else { "release" };
-    toolbox.cargo(&[verb, "--locked", "--quiet", "--profile", profile])
+    toolbox.cargo(&[verb, "--locked", "--quiet", "--profile", "archive"])
 }
 
 /// Measures how long `cargo xtask serve` takes to start (see `tests/bench/serve.rs`).
