@@ -21,10 +21,18 @@ fn a_seed_determines_the_worksheet() {
     let (status, worksheet, errors) = run_kvorum(&["practice", "--seed", "7", "--count", "20"]);
     assert_eq!((status, &*errors), (Some(0), ""));
 
-    let expected = ProblemSet::with_version(1, Kinds::MIXED, 20, 7).unwrap().worksheet().unwrap();
+    let expected = ProblemSet::with_version(2, Kinds::MIXED, 20, 7).unwrap().worksheet().unwrap();
     assert_eq!(worksheet.trim_end(), expected.trim_end());
 
     assert_ne!(worksheet, run_kvorum(&["practice", "--seed", "8", "--count", "20"]).1);
+}
+
+#[test]
+fn the_first_generator_can_still_be_chosen() {
+    let (_, worksheet, _) = run_kvorum(&["practice", "--seed", "7", "--generator", "1"]);
+
+    let expected = ProblemSet::with_version(1, Kinds::MIXED, 8, 7).unwrap().worksheet().unwrap();
+    assert_eq!(worksheet.trim_end(), expected.trim_end());
 }
 
 /// Writes 12 problems to a file with this name, and returns the file's text.

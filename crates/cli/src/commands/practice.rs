@@ -27,11 +27,10 @@ pub(crate) struct PracticeArgs {
     seed: Option<u64>,
     /// Use this version of the problem generator
     ///
-    /// Version 2 has more scenarios and is used unless you give a seed. With a seed, the default is
-    /// version 1, so that commands you saved earlier still print the same problems.
-    #[arg(long, value_name = "VERSION")]
+    /// Version 2 has more scenarios than version 1.
+    #[arg(long, value_name = "VERSION", default_value_t = VERSION)]
     #[arg(value_parser = parse_generator, allow_negative_numbers = true)]
-    generator: Option<u32>,
+    generator: u32,
     /// Generate this many problems
     ///
     /// The count must be between 1 and 10,000.
@@ -105,9 +104,7 @@ fn parse_generator(text: &str) -> Result<u32> {
 pub(crate) fn practice(arguments: &PracticeArgs, output_file: Option<&Path>) -> CommandResult {
     let format = arguments.format(output_file)?;
 
-    // Commands that were saved with only a seed must keep printing the same problems.
-    let default_version = if arguments.seed.is_some() { FIRST_VERSION } else { VERSION };
-    let version = arguments.generator.unwrap_or(default_version);
+    let version = arguments.generator;
     let seed = match arguments.seed {
         Some(seed) => seed,
         None => pick_seed(version)?,
