@@ -36,18 +36,43 @@ fn the_output_file_gets_exactly_what_would_have_been_printed() {
 }
 
 #[test]
-fn earlier_output_is_replaced_when_the_input_has_changed() {
+fn earlier_output_of_the_same_kind_is_replaced_only_on_request() {
     let other = "cluster 5 seed 9\nwait leader\nset color blue\nkill leader\nwait leader";
-    let formats = ["csv", "text", "jepsen", "shiviz", "space-time", "storyboard"];
-    let exports = formats.map(|format| format!("export {format}"));
 
-    for command in exports.iter().map(String::as_str).chain(["dump", "trace"]) {
+    for (first, second) in [
+        ("practice --html --seed 1", "practice --html --seed 1 --no-key"),
+        ("practice --json --seed 1", "practice --json --seed 2"),
+        ("export csv story", "export csv other"),
+        ("export space-time story", "export space-time other"),
+        ("export storyboard story", "export storyboard other"),
+        ("trace story", "trace other"),
+    ] {
         let folder = Folder::with_files(&[("story", SCRIPT), ("other", other)]);
-        folder.stdout(&format!("{command} story -o result"), 0);
+        folder.stdout(&format!("{first} -o result"), 0);
+        let only_copy = folder.read("result");
 
-        folder.stdout(&format!("{command} other -o result"), 0);
-        assert_eq!(folder.read("result"), folder.stdout(&format!("{command} other"), 0));
+        let (_, error) = folder.stdout_and_stderr(&format!("{second} -o result"), 2);
+        assert_contains_all(&error, &["add --overwrite"]);
+        assert_eq!(folder.read("result"), only_copy);
+
+        folder.stdout(&format!("{second} -o result --overwrite"), 0);
+        assert_eq!(folder.read("result"), folder.stdout(second, 0));
     }
+}
+
+#[test]
+fn completions_are_installed_in_a_new_folder_and_replace_an_earlier_version() {
+    let folder = Folder::with_files(&[]);
+    let file = ".local/share/completions/kvorum";
+    let script = folder.stdout("completions bash", 0);
+
+    folder.stdout(&format!("completions bash --output {file}"), 0);
+    assert_eq!(folder.read(file), script);
+
+    let earlier_version = script.replace("swarm", "search");
+    std::fs::write(folder.0.path().join(file), earlier_version).unwrap();
+    folder.stdout(&format!("completions bash --output {file}"), 0);
+    assert_eq!(folder.read(file), script);
 }
 
 #[test]

@@ -24,6 +24,25 @@ fn each_import_gets_a_new_file() {
 }
 
 #[test]
+fn saving_over_another_recording_keeps_a_copy_of_it() {
+    let scripts = [1, 2, 3].map(script_with_actions);
+    let folder = Folder::with_files(&[("a", &scripts[0]), ("b", &scripts[1]), ("c", &scripts[2])]);
+    let save = |script| {
+        let (_, note) = folder.stdout_and_stderr(&format!("run {script} --save run.kvorum"), 0);
+        (folder.read("run.kvorum"), note)
+    };
+
+    let (first, _) = save("a");
+    assert_eq!(save("a").1, "", "the same run needs no copy");
+    let (second, note) = save("b");
+    save("c");
+
+    assert_eq!(note, "The run that was in run.kvorum is now in run.old.kvorum.\n");
+    assert_eq!(folder.read("run.old.kvorum"), first);
+    assert_eq!(folder.read("run.old-2.kvorum"), second);
+}
+
+#[test]
 fn a_run_with_the_most_actions_can_be_saved_and_linked_to() {
     let folder = Folder::with_files(&[("story", &script_with_actions(20_000))]);
 

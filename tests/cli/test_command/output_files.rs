@@ -208,7 +208,7 @@ fn save_replaces_a_file_atomically_and_keeps_symlinks_and_permissions() {
     // A failed command changes nothing and leaves no temporary file.
     folder.stdout("run missing --save trace", 2);
     assert_eq!(folder.read("trace"), folder.read("new"));
-    assert_eq!(folder.file_names(), ["a", "empty", "link", "new", "trace"]);
+    assert_eq!(folder.file_names(), ["a", "empty", "link", "new", "trace", "trace.old.kvorum"]);
 }
 
 #[test]

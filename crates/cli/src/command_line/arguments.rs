@@ -108,8 +108,8 @@ Exit status: 0 if the test passed, 1 if it failed, and 2 if it was inconclusive 
     /// get a page that's ready to print, write it to a file whose name ends in .html. Otherwise,
     /// the worksheet is written in Markdown.
     ///
-    /// The same seed, count, and kinds always produce the same problems, so you can print a
-    /// worksheet again later or give each student a different one.
+    /// The same seed, generator, count, and kinds always produce the same problems, so you can
+    /// print a worksheet again later or give each student a different one.
     #[command(after_help = "Examples:
   kvorum practice --seed 7 --count 20 --output worksheet.html
   kvorum practice --kinds vote,append
@@ -212,9 +212,9 @@ enum BatchCommand {
     Run(run::RunArgs),
     /// Replay a saved run, link, or trace and check it for violations
     ///
-    /// The replay stops at the point where the run was saved. Kvorum then prints the state of each
-    /// node, the run's digest, and the result of each check. For a trace, it also lists any events
-    /// that contradict each other. The command fails if a property is violated.
+    /// Kvorum prints the state of each node and the run's digest at the point where the run was
+    /// saved, and then checks the run to its end. For a trace, it also lists any events that
+    /// contradict each other. The command fails if a property is violated.
     #[command(after_help = "Examples:
   kvorum replay run.kvorum
   kvorum replay storm.trace
@@ -225,7 +225,7 @@ enum BatchCommand {
         /// Replay the same actions against the code in this Go folder or JavaScript file
         #[arg(long, value_name = "TARGET")]
         program: Option<String>,
-        /// Replay the whole run instead of stopping at the point where it was saved
+        /// Print the state at the end of the run instead of at the point where it was saved
         #[arg(long)]
         end: bool,
         /// Print the results as a JSON object
@@ -249,7 +249,7 @@ enum BatchCommand {
     /// your own program can write. The files can be up to 512 MiB in total.
     ///
     /// The report lists every leader change along with the log lines that explain it. The command
-    /// fails if a property is violated.
+    /// fails if a property is violated, and is inconclusive if no property could be checked.
     #[command(after_help = "Examples:
   kvorum import etcd1.log etcd2.log etcd3.log
   kvorum import --patterns my.patterns output.log --save run.trace")]
@@ -334,12 +334,22 @@ impl Kvorum {
             }
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, embedded_app)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, embedded_app)),
-            Some(Command::Completions { shell, output }) => {
-                exit_code(output.redirect(|| Ok(print_completions(shell))))
-            }
+            Some(Command::Completions { shell, output }) => exit_code(completions(shell, &output)),
             Some(Command::Batch(command)) => command.run(embedded_app),
         }
     }
+}
+
+/// Prints a completion script, or installs it in place of an earlier version's.
+fn completions(shell: Shell, output: &OutputArgs) -> CommandResult {
+    // A shell's folder for completions doesn't exist until something is installed there.
+    output.create_folder()?;
+
+    let is_same_script = |old: &str, new: &str| {
+        let heading = |text: &str| text.trim_start().lines().next().map(str::to_owned);
+        heading(old) == heading(new)
+    };
+    output.redirect_replacing(is_same_script, || Ok(print_completions(shell)))
 }
 
 fn print_completions(shell: Shell) -> ExitCode {

@@ -3,12 +3,15 @@
 //!
 //! A command calls [`OutputOption::check`] before its work, and [`OutputOption::write`] after it.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use anyhow::{Context, Error, Result, anyhow, bail};
 use kvorum_playground::Archive;
+use kvorum_process::lock;
 use kvorum_process::system::platform;
 use kvorum_trace::format::{MAX_TRACE_BYTES, TraceError};
 use quick_xml::Reader;
@@ -17,6 +20,7 @@ use same_file::is_same_file;
 use tempfile::NamedTempFile;
 
 use crate::files::{self, data_folder};
+use crate::output::note;
 
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
@@ -101,7 +105,8 @@ impl OutputOption {
     /// Writes `pieces` to `file`, one after another. A failure leaves the file as it was, unless it
     /// can't be replaced and has to be written in place, as a device does.
     ///
-    /// For `--save`, this also fails if Kvorum couldn't open the result.
+    /// For `--save`, this also fails if Kvorum couldn't open the result, and it keeps a copy of the
+    /// recording that it replaces.
     pub(crate) fn write(
         self,
         file: &Path,
@@ -111,6 +116,9 @@ impl OutputOption {
         if self == Self::Save {
             check_can_be_opened(&text).with_context(|| {
                 format!("{} wasn't saved, because Kvorum couldn't open it again", file.display())
+            })?;
+            keep_old_recording(file, &text).map_err(|error| {
+                self.rejection(file, &format!("holds an earlier run that can't be kept: {error}"))
             })?;
         }
 
@@ -140,6 +148,32 @@ fn check_can_be_opened(recording: &str) -> Result<()> {
     } else if recording.len() > MAX_TRACE_BYTES {
         bail!(TraceError::TooLong);
     }
+    Ok(())
+}
+
+/// Copies the recording in `file` to an unused name, unless it's the same as `new_text`. A run of
+/// real processes, or one that was saved in the app, can't be made again.
+fn keep_old_recording(file: &Path, new_text: &str) -> io::Result<()> {
+    // A test of a lab saves a run after each part, and only the last one is its result.
+    static SAVED_BY_THIS_COMMAND: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+    if !lock(&SAVED_BY_THIS_COMMAND).insert(file.to_owned()) {
+        return Ok(());
+    }
+
+    let Some(target) = resolve_regular_file(file)? else { return Ok(()) };
+    let is_empty = !fs::metadata(&target).is_ok_and(|metadata| metadata.len() > 0);
+    if is_empty || files::has_contents(&target, new_text) {
+        return Ok(());
+    }
+
+    let stem = file.with_extension("old");
+    let extension = file.extension().map_or("kvorum".into(), |name| name.to_string_lossy());
+    let old_text = fs::read_to_string(&target).unwrap_or_default();
+    let copy = files::unused_recording_path(&old_text, &stem.to_string_lossy(), &extension);
+    fs::copy(&target, &copy)?;
+    File::options().write(true).open(&copy)?.sync_all()?;
+
+    note!("The run that was in {} is now in {}.", file.display(), copy.display());
     Ok(())
 }
 

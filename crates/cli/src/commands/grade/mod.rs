@@ -7,7 +7,6 @@ mod sources;
 mod table;
 mod trials;
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::rc::Rc;
@@ -84,11 +83,6 @@ pub(crate) struct GradeArgs {
     decimal_comma: bool,
     #[command(flatten)]
     adjustments: Adjustments,
-    /// Replace the earlier grades in the file for `--output`
-    ///
-    /// You'll lose any changes that you made to that file.
-    #[arg(long, requires = "output")]
-    overwrite: bool,
 }
 
 /// The submissions, and everything that's needed to grade them.
@@ -116,32 +110,8 @@ pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResu
 
     let (text, status) =
         if args.gradescope { grade_upload(args, job)? } else { grade_class(args, job)? };
-    if let Some(file) = output_file
-        && !args.overwrite
-    {
-        ensure_nothing_is_lost(file, &text)?;
-    }
-
     print(format_args!("{text}"));
     Ok(status)
-}
-
-/// Fails if writing `text` would change what's in `file`. Its format doesn't show that it's safe to
-/// replace, because teachers edit their grades, and a filled-in sheet looks like an exported one.
-fn ensure_nothing_is_lost(file: &Path, text: &str) -> Result<()> {
-    let Ok(metadata) = fs::metadata(file) else { return Ok(()) };
-    if !metadata.is_file() || metadata.len() == 0 {
-        return Ok(());
-    }
-
-    let old_bytes = files::read_bytes(file, text.len() as u64).ok().flatten();
-    ensure!(
-        old_bytes.as_deref() == Some(text.as_bytes()),
-        "{} won't be overwritten because it may contain your work. Choose another file for \
-         --output, or add --overwrite to replace earlier grades.",
-        file.display()
-    );
-    Ok(())
 }
 
 /// Grades a whole class, and returns the output and the exit status. The status is 1 if any

@@ -27,11 +27,16 @@ pub(crate) fn dump(source: &str, connection: &ClientArgs, output: &OutputArgs) -
         && !source.contains(RUN_MARK)
         && !Path::new(source).exists();
     if is_server {
-        return output.redirect(|| dump_server(source, connection, output));
+        return output.redirect_replacing(are_dumps, || dump_server(source, connection, output));
     }
 
     // A run can contain a custom program, so replay it in a worker process.
-    isolate(1, || exit_code(output.redirect(|| dump_run(source, output))))
+    isolate(1, || exit_code(output.redirect_replacing(are_dumps, || dump_run(source, output))))
+}
+
+/// Whether both texts are dumps with at least one key.
+fn are_dumps(old: &str, new: &str) -> bool {
+    [old, new].iter().all(|text| text.starts_with(r#"{"key":"#))
 }
 
 fn dump_server(url: &str, connection: &ClientArgs, output: &OutputArgs) -> CommandResult {
@@ -90,7 +95,9 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
 /// Dumps the keys that can still be recovered from a damaged data folder (`--salvage`). The exit
 /// status is 1 if anything may be missing.
 pub(crate) fn salvage(source: &str, output: &OutputArgs) -> CommandResult {
-    isolate(1, || exit_code(output.redirect(|| salvage_folder(source, output))))
+    isolate(1, || {
+        exit_code(output.redirect_replacing(are_dumps, || salvage_folder(source, output)))
+    })
 }
 
 fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
