@@ -17,7 +17,7 @@ SECONDS_PER_PAGE = 3
 
 
 def write_report(lock: Lock, name: str) -> None:
-    """Keep writing until the store rejects a write because the lock was lost."""
+    """Keep writing until a write fails because the lock was lost."""
     for page in itertools.count(1):
         # The next page replaces this one, so it doesn't matter whether this one was written.
         with suppress(Unavailable):
@@ -32,7 +32,9 @@ def work(store: Store, name: str) -> None:
             with store.lock("lock", ttl=LOCK_TTL_SECONDS) as lock:
                 print(f"{name} holds the lock with token {lock.token}.", flush=True)
                 write_report(lock, name)
-        except LockLost:
+        except LockLost as error:
+            if isinstance(error.__cause__, Unavailable):
+                raise Unavailable(f"{name} has lost the lock. {error.__cause__}") from error
             print(f"{name} has lost the lock, so the store rejected the write.", flush=True)
 
 
@@ -43,14 +45,13 @@ def main() -> None:
     arguments = parser.parse_args()
     store = Store(arguments.url, name=arguments.name)
 
-    # The lock retries forever, which would hide a wrong address.
     try:
+        # The lock would keep trying for a minute, so check the address first.
         store.get("lock")
+        with suppress(KeyboardInterrupt):
+            work(store, arguments.name)
     except (Unavailable, RuntimeError, ValueError) as error:
         sys.exit(f"Can't use the store at {arguments.url}: {error}")
-
-    with suppress(KeyboardInterrupt):
-        work(store, arguments.name)
 
 
 if __name__ == "__main__":

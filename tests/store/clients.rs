@@ -4,7 +4,7 @@
 //! `acquire`, a contender takes the lock and prints `acquired`. It holds the lock until `release`.
 //! A [`Holder`] takes the lock only once, and can write under it.
 
-use std::io::{BufRead, BufReader, Lines, Write};
+use std::io::{BufRead, BufReader, Lines, Read, Write};
 use std::path::Path;
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
@@ -80,9 +80,13 @@ fn start_with_pipes(command: &mut Command) -> Process {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut process = Process::start(command).unwrap();
 
-    let errors = BufReader::new(process.child_mut().stderr.take().unwrap()).lines();
-    thread::spawn(|| errors.map_while(Result::ok).for_each(|line| eprintln!("{line}")));
+    forward_lines(process.child_mut().stderr.take().unwrap());
     process
+}
+
+fn forward_lines(pipe: impl Read + Send + 'static) {
+    let lines = BufReader::new(pipe).lines();
+    thread::spawn(|| lines.map_while(Result::ok).for_each(|line| eprintln!("{line}")));
 }
 
 #[test]
@@ -130,21 +134,28 @@ fn the_clients_can_send_a_name() {
     }
 }
 
-#[test]
-fn a_counter_and_a_lock_that_were_created_in_advance_work() {
+/// Runs the tests that are written in the client's own language.
+fn assert_handles_faults(language: &Language) {
     let server = Server::with_backend(Backend::BuiltIn, 1);
+    let mut command = language.install(server.folder.path(), &language.read("tests/store/faults"));
+    command.arg(format!("http://{}", server.address)).arg(TOKEN);
 
-    for (language, unlocked) in LANGUAGES.iter().zip(["free", "freed by 4f2a"]) {
-        server.client().fetch_ok("POST /set", "key=visits&value=41");
-        server.client().fetch_ok("POST /set", &format!("key=report-lock&value={unlocked}"));
-        let program = language.read("tests/store/preset_keys");
-        let program = program.replace(EXAMPLE_URL, &format!("http://{}", server.app_address));
+    // A client that hangs has to fail the test.
+    let mut process = start_with_pipes(&mut command);
+    forward_lines(process.child_mut().stdout.take().unwrap());
+    wait_until("the tests to end", || process.child_mut().try_wait().unwrap().is_some());
 
-        let output = language.install(server.folder.path(), &program).output().unwrap();
+    assert!(process.child_mut().wait().unwrap().success());
+}
 
-        assert!(output.status.success(), "{output:?}");
-        assert!(output.stdout.ends_with(b"Visits: 42\nOnly one client at a time gets here.\n"));
-    }
+#[test]
+fn the_python_client_handles_faults() {
+    assert_handles_faults(&LANGUAGES[0]);
+}
+
+#[test]
+fn the_javascript_client_handles_faults() {
+    assert_handles_faults(&LANGUAGES[1]);
 }
 
 #[test]
@@ -230,7 +241,7 @@ fn the_clients_speak_https() {
     server.client().assert_response("GET /get?key=visits", 200, r#""2""#);
 }
 
-/// The lock would retry forever after `Unavailable`.
+/// The lock would keep retrying after `Unavailable`.
 #[test]
 fn an_untrusted_certificate_is_an_error_rather_than_an_outage() {
     let server = Server::with_https(Backend::BuiltIn, 1);

@@ -10,16 +10,17 @@ const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 class LossyStore extends Store {
   writes = 0;
 
-  async request(path, parameters) {
-    const response = await super.request(path, parameters);
-    if (["/set", "/delete"].includes(path) && this.writes++ % 3 === 0) throw new Unavailable();
+  async request(path, ...rest) {
+    const response = await super.request(path, ...rest);
+    const isWrite = ["/set", "/delete", "/txn"].includes(path);
+    if (isWrite && this.writes++ % 3 === 0) throw new Unavailable();
     return response;
   }
 }
 
-await new Store(url, token).increment("visits");
-
 const store = new LossyStore(url, token);
+await store.increment("visits");
+
 while ((await input.next()).value === "acquire") {
   await store.withLock("report-lock", async () => {
     console.log("acquired");

@@ -12,16 +12,16 @@ write_numbers = count()
 class LossyStore(Store):
     """Loses the response to every third write, because a real crash rarely hits that moment."""
 
-    def request(self, path, **parameters):
-        response = super().request(path, **parameters)
-        if path in ("/set", "/delete") and next(write_numbers) % 3 == 0:
+    def request(self, path, *arguments, **parameters):
+        response = super().request(path, *arguments, **parameters)
+        if path in ("/set", "/delete", "/txn") and next(write_numbers) % 3 == 0:
             raise Unavailable
         return response
 
 
-Store(url, token).increment("visits")
-
 store = LossyStore(url, token)
+store.increment("visits")
+
 while input() == "acquire":
     with store.lock("report-lock"):
         print("acquired", flush=True)
