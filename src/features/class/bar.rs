@@ -89,7 +89,12 @@ fn results(question: &ClassQuestion, choice: Option<u8>, feedback: Option<&str>)
         return html! { <p>{ "Now watch what happens." }</p> };
     }
 
-    let because = feedback.map(str::to_string).or_else(|| question.because.clone());
+    // The text is below the right answer, so it has to say which choice it's about.
+    let label = choice.and_then(|choice| question.choices.get(usize::from(choice)));
+    let because = match label.zip(feedback) {
+        Some((label, feedback)) => Some(format!("Why not “{label}”? {feedback}")),
+        None => question.because.clone(),
+    };
     question::answers(&ClassQuestion { because, ..question.clone() }, choice, None)
 }
 

@@ -33,10 +33,14 @@ pub(super) fn question_outcome(
             let reason =
                 if has_right_answer { feedback.or(question.because.as_deref()) } else { None };
 
+            let (before, after) =
+                verdict(question, prediction.chosen, outcome.right, feedback.is_some());
+
             html! {
                 <>
-                    <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
+                    <b>{ before }</b>
                     { explanation(reason, outcome, session) }
+                    if let Some(answer) = after { <b>{ answer }</b>{ " " } }
                     <button
                         type="button"
                         class="word"
@@ -71,17 +75,26 @@ fn chosen_answer(question: &Question, prediction: &Prediction) -> Option<Html> {
     })
 }
 
-/// Tells the student whether they were right. `chosen` and `right` are indexes into the choices.
-fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
+/// Tells the student whether they were right, in the sentences that go before and after the
+/// explanation. `chosen` and `right` are indexes into the choices.
+fn verdict(
+    question: &Question,
+    chosen: Option<usize>,
+    right: Option<usize>,
+    has_feedback: bool,
+) -> (String, Option<String>) {
     let Some(right) = right else {
-        return "The run was changed, so none of the answers apply.".to_string();
+        return ("The run was changed, so none of the answers apply.".to_string(), None);
     };
 
     let label = question.choices.get(right).map_or("", String::as_str);
+    let answer = format!("The answer is “{label}”.");
     match chosen {
-        Some(chosen) if chosen == right => "Correct.".to_string(),
-        Some(_) => format!("Not quite. The answer is “{label}”."),
-        None => format!("The answer is “{label}”."),
+        Some(chosen) if chosen == right => ("Correct.".to_string(), None),
+        // After the right answer, feedback such as "That would happen if…" would seem to be about it.
+        Some(_) if has_feedback => ("Not quite.".to_string(), Some(answer)),
+        Some(_) => (format!("Not quite. {answer}"), None),
+        None => (answer, None),
     }
 }
 

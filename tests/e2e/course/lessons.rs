@@ -117,7 +117,7 @@ async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
                     page.press_keys("1").await?;
                     let verdict = match right {
                         0 => "Correct.".to_string(),
-                        _ => format!("Not quite. The answer is “{}”.", choices[right].label),
+                        _ => format!("The answer is “{}”.", choices[right].label),
                     };
                     page.fast_forward(page.wait_for_text_in("region", "Guide", &verdict)).await?;
                     page.wait_for_text_in("region", "Guide", &choices[0].label).await?;

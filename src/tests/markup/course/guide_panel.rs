@@ -41,6 +41,7 @@ fn is_down(session: &Session, node: u32) -> bool {
 }
 
 async fn render_panel(session: &Session, content: GuideContent) -> String {
+    let feedback = session.state().caption().and_then(|caption| caption.question?.feedback);
     render(html! {
         <GuideBar
             content={Some(content)}
@@ -48,7 +49,7 @@ async fn render_panel(session: &Session, content: GuideContent) -> String {
             is_paused=true
             has_second_window=false
             tally={None}
-            feedback={None::<String>}
+            {feedback}
             score={None}
             student={None::<String>}
         />
@@ -93,6 +94,19 @@ async fn leaving_an_interrupted_lesson_keeps_the_users_change() {
     session.send(GuideRequest::Leave);
     assert!(!session.state().activity.is_course());
     assert!(is_down(&session, 2));
+}
+
+#[tokio::test]
+async fn feedback_follows_the_wrong_choice_and_precedes_the_right_one() {
+    let (session, _) = open("?lesson=transactions&step=9&speed=2000");
+    play_until_paused(&session);
+
+    session.send(GuideRequest::Answer(Some(0)));
+    play_until_paused(&session);
+
+    let text = text_of(&render_lesson(&session).await);
+    assert!(text.contains("40 and 60Not quite. That would happen without"), "{text}");
+    assert!(text.contains("changes nothing. The answer is “70 and 80”."), "{text}");
 }
 
 #[tokio::test]
