@@ -105,7 +105,7 @@ misconceptions! {
     SafeOnlyOnAllNodes, Safe, "safe-only-on-all-nodes",
         "an entry isn't safe until every node stores it";
     OnlyTheSameIndexMatters, Safe, "only-the-same-index-matters",
-        "an entry is at risk whenever another log has a higher term at the same index";
+        "whether an entry on a majority is safe depends only on the terms at its own index";
 
     MatchingLogsArePossible, Possible, "matching-logs-are-possible",
         "any logs that satisfy Log Matching can occur";

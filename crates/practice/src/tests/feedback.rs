@@ -6,8 +6,8 @@ use test_support::sweep;
 use super::{all_problems, append_parts, feedback, generate, problem, problems, set_of};
 use crate::{
     AppendResponse, EntryId, Error, Input, Kind, LeaderResponse, Mark, Misconception, NodeId,
-    Outcome, PossibleResponse, Problem, Question, Response, Role, SafeResponse, Violation,
-    VoteResponse, WinnersResponse,
+    Outcome, PossibleResponse, Problem, ProblemId, Question, Response, Role, SafeResponse,
+    Violation, VoteResponse, WinnersResponse,
 };
 
 /// The `Append` scenario in which the follower already has the entries in the request, and more.
@@ -494,4 +494,17 @@ fn checking_a_response_with_a_corrupted_byte_does_not_panic() {
             }
         }
     }
+}
+
+/// The mistake is to trust an entry that has no rival at its own index. The same belief can also
+/// make a student distrust a safe entry, so its description has to cover both.
+#[test]
+fn looking_only_at_an_entrys_own_index_is_described_as_such() {
+    let problem = generate(ProblemId { version: 2, kind: Kind::Safe, scenario: 11, seed: 454_466 });
+    let answer = Misconception::OnlyTheSameIndexMatters.solve(problem.question()).unwrap();
+
+    let diagnosed = feedback(&problem, &answer).misconception.unwrap();
+
+    expect!["whether an entry on a majority is safe depends only on the terms at its own index"]
+        .assert_eq(diagnosed.belief());
 }
