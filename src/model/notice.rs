@@ -20,6 +20,8 @@ pub(crate) enum Expiry {
     AcceptedAction,
     /// The JavaScript engine finishes loading or fails to load.
     EndOfLoading,
+    /// The store responds again. The notice is about an action whose result is unknown.
+    StoreReturns,
     /// A participant's clock reaches this many milliseconds.
     ParticipantTime(u64),
 }

@@ -20,7 +20,7 @@ use kvorum_sim::cluster::Action;
 use super::{RunOwner, ServerSession};
 use crate::model::event::Visibility;
 use crate::model::guide::request::GuideRequest;
-use crate::model::notice::Notice;
+use crate::model::notice::{Expiry, Notice};
 use crate::model::run::inputs::is_action;
 use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
@@ -38,6 +38,8 @@ const WHOLE_RUN_BYTES_PER_MS: f64 = 3_000.0;
 const NO_SERVER_ERROR: &str = "Nothing was changed because the Kvorum server didn't respond.";
 const UNACKNOWLEDGED_ERROR: &str =
     "The Kvorum server didn't respond. Your last action may or may not have taken effect.";
+const RETURNED_NOTICE: &str =
+    "The Kvorum server is back. Check whether your last action took effect.";
 
 pub(super) struct Store {
     location: Rc<StoreLocation>,
@@ -212,7 +214,7 @@ impl AppState {
         self.server.was_last_host = false;
 
         self.close_confirmation();
-        self.notice.take_if(|notice| notice.text == NO_SERVER_ERROR);
+        self.on_store_return();
         self.emit(Effect::Joined);
         self.announce_to_store();
 
@@ -229,6 +231,15 @@ impl AppState {
         }
     }
 
+    /// Takes back any notice that says that the server isn't responding.
+    fn on_store_return(&mut self) {
+        match self.notice.as_ref().and_then(|notice| notice.expiry) {
+            Some(Expiry::AcceptedAction) => self.notice = None,
+            Some(Expiry::StoreReturns) => self.show_notice(Notice::info(RETURNED_NOTICE)),
+            Some(Expiry::EndOfLoading | Expiry::ParticipantTime(_)) | None => {}
+        }
+    }
+
     /// Tells the store that this tab is watching, and sends its token in case it's hosting a class.
     pub(super) fn announce_to_store(&mut self) {
         if let Role::Host { token, .. } = &self.startup.role {
@@ -239,10 +250,9 @@ impl AppState {
     /// Stops waiting for the store to acknowledge actions, and warns the user if any were pending.
     pub(super) fn on_store_disconnect(&mut self) {
         if self.server.follower_mut().is_some_and(Follower::disconnect) {
-            self.show_problem(
-                "The connection to the server was lost. Your last action may or may not have \
-                 taken effect.",
-            );
+            let text = "The connection to the server was lost. Your last action may or may not \
+                have taken effect.";
+            self.show_notice(Notice::problem(text).until(Expiry::StoreReturns));
         }
     }
 
@@ -263,7 +273,7 @@ impl AppState {
     /// meantime.
     pub(in crate::model) fn return_to_store(&mut self) {
         if !self.server.is_connected() {
-            return self.show_problem(NO_SERVER_ERROR);
+            return self.show_notice(Notice::refusal(NO_SERVER_ERROR));
         }
 
         if self.activity.owns_run() {
@@ -294,7 +304,7 @@ impl AppState {
     /// previous one. The user must have confirmed this already.
     pub(in crate::model) fn replace_store(&mut self, is_undo: bool) {
         if !self.server.is_connected() {
-            return self.show_problem(NO_SERVER_ERROR);
+            return self.show_notice(Notice::refusal(NO_SERVER_ERROR));
         }
 
         let seed = self.random_seed();
@@ -351,6 +361,7 @@ impl AppState {
             opening.is_live = true;
         }
         self.previous = None;
+        self.on_store_return();
         self.handle_or_queue(event);
     }
 
@@ -418,7 +429,7 @@ impl AppState {
         // Without an acknowledgment, only the whole run can show whether an action took effect.
         if self.now_ms > store.action_deadline_ms && follower.has_pending_input() {
             if follower.disconnect() {
-                self.show_problem(UNACKNOWLEDGED_ERROR);
+                self.show_notice(Notice::problem(UNACKNOWLEDGED_ERROR).until(Expiry::StoreReturns));
             }
             return self.request_store_run(FromFollower::Begin, true);
         }

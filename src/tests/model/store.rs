@@ -273,6 +273,7 @@ fn a_disconnected_app_rejects_a_write_and_catches_up_after_reconnecting() {
     world.server = unreachable;
     catch_up(&mut world);
     assert_eq!(server(&mut world).ask("dump"), ORDER_PAID_DUMP);
+    assert_eq!(world.state.notice(), None);
 }
 
 #[test]
@@ -314,6 +315,8 @@ fn the_app_reloads_the_run_if_an_action_is_never_acknowledged() {
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
     assert_same_cluster(&mut world);
+    expect!["The Kvorum server is back. Check whether your last action took effect."]
+        .assert_eq(&world.state.notice().expect("a notice").text);
 }
 
 /// Performs the event numbered `choice`, which may switch to a copy or another run.
