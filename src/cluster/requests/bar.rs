@@ -13,8 +13,9 @@ use yew::{
 };
 
 use super::draft::{Draft, Field, Verb, edit_callback, sample_request, send_callback};
-use super::options::option_controls;
+use super::options::{choices_in_force, option_controls};
 use super::revisions::revision_controls;
+use crate::browser::keyboard::is_composing;
 use crate::browser::{deferred, focus};
 use crate::cluster::requests::response::response_summary;
 use crate::model::Event;
@@ -102,6 +103,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             >
                 { "✕" }
             </button>
+            if !shows_options && draft.has_choices() { { choices_in_force(&draft) } }
             <div class="request-options">
                 if shows_options && draft.shows_expected {
                     { text_field(session, &draft, Field::Expected) }
@@ -153,9 +155,19 @@ fn use_draft(props: &Props) -> UseStateHandle<Draft> {
 fn close_on_escape(on_close: Callback<()>) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
         if event.key() == "Escape" {
-            // Otherwise, the same key press would also exit the current lesson.
+            // Otherwise, the same key press would also close whatever is behind the bar.
             event.prevent_default();
             on_close.emit(());
+        }
+    })
+}
+
+/// A key handler that makes Enter emit `on_send` instead of submitting the form, which sets its key.
+pub(super) fn on_enter(on_send: Callback<()>) -> Callback<KeyboardEvent> {
+    Callback::from(move |event: KeyboardEvent| {
+        if event.key() == "Enter" && !is_composing(&event) {
+            event.prevent_default();
+            on_send.emit(());
         }
     })
 }
@@ -181,6 +193,10 @@ fn more_button(is_expanded: &UseStateHandle<bool>) -> Html {
 
 /// A labeled input for one of the draft's fields. Each edit is saved so that it survives a reload.
 pub(super) fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field: Field) -> Html {
+    // The form would send a plain *Set*, which ignores the expected value.
+    let onkeydown =
+        (field == Field::Expected).then(|| on_enter(send_callback(session, draft, Verb::Cas)));
+
     let session = session.clone();
     let oninput = edit_callback(draft, move |draft, text| {
         draft.set_text(field, text);
@@ -199,6 +215,7 @@ pub(super) fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field
                 {id}
                 {value}
                 {oninput}
+                {onkeydown}
                 placeholder={field.placeholder()}
                 autocomplete="off"
                 autocapitalize="off"

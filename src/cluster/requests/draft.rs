@@ -10,6 +10,7 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use yew::{Callback, TargetCast, UseStateHandle};
 
 use super::revisions;
+use super::transaction::rows::Row;
 use crate::browser::focus;
 use crate::model::startup::{StartupContext, StorageKey};
 use crate::ui::session::Session;
@@ -76,6 +77,9 @@ pub(super) struct Draft {
     pub(super) shows_expected: bool,
     /// Whether the fields for a lifetime and a revision are shown. They count only while they are.
     pub(super) shows_revisions: bool,
+    /// The transaction's rows, which are kept here so that closing the editor doesn't discard them.
+    pub(super) rows: Vec<Row>,
+    pub(super) shows_transaction: bool,
     pub(super) problem: Option<Problem>,
 }
 
@@ -111,6 +115,8 @@ impl Draft {
             consistency: Consistency::default(),
             shows_expected: false,
             shows_revisions: false,
+            rows: Vec::new(),
+            shows_transaction: false,
             problem: None,
         }
     }
@@ -187,6 +193,13 @@ impl Draft {
         }
     }
 
+    /// Whether the user has chosen a client, a node, or a kind of read other than the default.
+    pub(super) fn has_choices(&self) -> bool {
+        self.client != ClientId::YOU
+            || self.via.is_some()
+            || self.consistency != Consistency::default()
+    }
+
     /// Serializes the key and value so that [`Self::initial`] can restore them after a reload.
     pub(super) fn to_stored(&self) -> String {
         format!("{}\n{}", self.key, self.value)
@@ -196,7 +209,7 @@ impl Draft {
     /// that field along with the error.
     pub(super) fn to_request(&self, verb: Verb) -> Result<Action, (Field, String)> {
         let blame = |field, error: LimitError| (field, error.to_string());
-        let key = Key::new(self.key.as_str()).map_err(|error| blame(Field::Key, error))?;
+        let key = parse_key(&self.key).map_err(|error| blame(Field::Key, error))?;
         let value_in = |field| Value::new(self.text(field)).map_err(|error| blame(field, error));
 
         let mut operation = match verb {
@@ -221,6 +234,12 @@ impl Draft {
         let client = if is_own_read { ClientId::YOU } else { self.client };
         Ok(Action::Request { client, operation, via: self.via })
     }
+}
+
+/// Parses a typed key. A stray space, which a phone's keyboard adds after a word, would name another
+/// key that looks the same.
+pub(super) fn parse_key(text: &str) -> Result<Key, LimitError> {
+    Key::new(text.trim())
 }
 
 /// Whether sending the request bar's example would overwrite a different value in the store.

@@ -6,7 +6,9 @@ use kvorum_sim::cluster::Consistency;
 use yew::{Callback, Html, UseStateHandle, html};
 
 use super::draft::{Draft, Verb, edit_callback, sample_request, send_callback};
+use crate::browser::focus;
 use crate::ui::session::Session;
+use crate::ui::widgets::events::callback;
 use crate::ui::widgets::permit::Permit;
 
 /// Renders the *Delete* and *Compare-and-set* buttons and the menus for the client, the node, and
@@ -49,6 +51,44 @@ pub(super) fn option_controls(
             { node_select(session, nodes, draft) }
             { consistency_select(session, has_programs, draft) }
         </>
+    }
+}
+
+/// Renders the menus' choices that differ from the defaults, for when the menus are hidden. Each is
+/// a button that restores the default.
+#[inline(never)]
+pub(super) fn choices_in_force(draft: &UseStateHandle<Draft>) -> Html {
+    let button = |label: String, reset: fn(&mut Draft)| {
+        let onclick = callback(draft.clone(), move |draft, _| {
+            // The button that has the focus is about to disappear.
+            focus::set(".request-more");
+            let mut edited = (**draft).clone();
+            reset(&mut edited);
+            draft.set(edited);
+        });
+        html! {
+            <button type="button" class="button compact" title="Go back to the default" {onclick}>
+                { label }
+                <span aria-hidden="true">{ "✕" }</span>
+            </button>
+        }
+    };
+
+    let client = (draft.client != ClientId::YOU).then(|| {
+        button(format!("Client: {}", client_name(draft.client)), |it| it.client = ClientId::YOU)
+    });
+    let node = draft.via.map(|node| button(format!("Send to: {node}"), |it| it.via = None));
+    let reads = (draft.consistency != Consistency::default()).then(|| {
+        let label = format!("Reads: {}", draft.consistency.name());
+        button(label, |it| it.consistency = Consistency::default())
+    });
+
+    html! {
+        <div class="request-choices" role="group" aria-label="Options in force">
+            { client }
+            { node }
+            { reads }
+        </div>
     }
 }
 

@@ -10,7 +10,7 @@ use yew::{Callback, Html, UseStateHandle, html};
 
 use super::bar::text_field;
 use super::draft::{Draft, Field, Verb, send_callback};
-use super::transaction::TransactionEditor;
+use super::transaction::transaction_editor;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 
@@ -57,7 +57,7 @@ pub(super) fn revision_controls(session: &Session, draft: &UseStateHandle<Draft>
                     { text_field(session, draft, Field::Revision) }
                     { button(Verb::Renew, "Renew", renew_title) }
                     { button(Verb::Watch, "Watch", watch_title) }
-                    <TransactionEditor session={session.clone()} draft={draft.clone()} />
+                    { transaction_editor(session, draft) }
                 </div>
             }
         </>
@@ -76,9 +76,11 @@ pub(super) fn parse_lifetime(text: &str) -> Result<Option<Ttl>, String> {
     }
 }
 
-/// Parses the revision in the field that's called `label`.
+/// Parses the revision in the field that's called `label`. The app writes revisions as `#7`, so the
+/// sign is allowed.
 pub(super) fn parse_revision(label: &str, text: &str) -> Result<Revision, String> {
-    let number = text.trim().parse();
+    let text = text.trim();
+    let number = text.strip_prefix('#').unwrap_or(text).parse();
     number.map(Revision).map_err(|_| {
         format!("“{label}” must be a whole number, such as 7, or 0 for a key that doesn't exist")
     })
@@ -160,6 +162,19 @@ mod tests {
         ] {
             assert_eq!(outcome(&draft("2 s", " 7"), verb), expected);
         }
+    }
+
+    #[test]
+    fn a_revision_can_be_typed_as_the_cards_show_it() {
+        assert_eq!(outcome(&draft("", " #7"), Verb::Delete), "delete city if revision 7");
+    }
+
+    #[test]
+    fn a_key_is_trimmed_but_a_value_is_not() {
+        let padded = Draft { key: "\u{a0}city ".into(), value: "Oslo ".into(), ..draft("", "") };
+
+        assert_eq!(outcome(&padded, Verb::Get), "get city");
+        assert_eq!(outcome(&padded, Verb::Set), "set city \"Oslo \"");
     }
 
     #[test]

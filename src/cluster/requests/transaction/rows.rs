@@ -1,7 +1,8 @@
 //! The rows of the transaction editor, and how they become a transaction.
 
-use kvorum_raft::store::{Condition, Expected, Key, KeyChange, Txn, Value};
+use kvorum_raft::store::{Condition, Expected, KeyChange, Txn, Value};
 
+use crate::cluster::requests::draft::parse_key;
 use crate::cluster::requests::revisions::{parse_lifetime, parse_revision};
 
 /// Whether a row is a condition or a change, and which one.
@@ -57,7 +58,7 @@ impl Part {
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) struct Row {
+pub(in crate::cluster::requests) struct Row {
     pub(super) kind: Kind,
     /// The text of each [`Part`], which is kept when the row's kind changes.
     texts: [String; 4],
@@ -82,7 +83,8 @@ impl Row {
         conditions: &mut Vec<Condition>,
         changes: &mut Vec<KeyChange>,
     ) -> Result<(), (Part, String)> {
-        let key = Key::new(self.text(Part::Key)).map_err(|error| (Part::Key, error.to_string()))?;
+        let key =
+            parse_key(self.text(Part::Key)).map_err(|error| (Part::Key, error.to_string()))?;
         let value =
             || Value::new(self.text(Part::Value)).map_err(|error| (Part::Value, error.to_string()));
 
@@ -150,6 +152,13 @@ mod tests {
 
         let expected = "txn if lock revision 7 if a value 100 set a 50 ttl 5s delete c";
         assert_eq!(to_txn(&rows).unwrap().to_string(), expected);
+    }
+
+    #[test]
+    fn keys_are_trimmed_and_a_revision_may_have_its_sign() {
+        let rows = [row(Kind::IfRevision, &[" lock", "#7"]), row(Kind::Set, &["a ", "50"])];
+
+        assert_eq!(to_txn(&rows).unwrap().to_string(), "txn if lock revision 7 set a 50");
     }
 
     #[test]
