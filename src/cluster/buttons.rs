@@ -54,7 +54,7 @@ pub(crate) fn Buttons(props: &Props) -> Html {
                         class="button stage-button"
                         data-adds="true"
                         style={control_style(&add_rect)}
-                        onclick={props.session.on_click(Shortcut::AddNode)}
+                        onclick={props.session.on_single_click(Shortcut::AddNode)}
                     >
                         { "Add node" }
                     </button>
@@ -77,7 +77,7 @@ fn add_client_button(props: &Props) -> Html {
             aria-label="Add client"
             style={control_style(&rect)}
             title="Add a client that can count, take a lock, or watch a key"
-            onclick={props.session.on_click(Shortcut::AddClient)}
+            onclick={props.session.on_single_click(Shortcut::AddClient)}
         >
             if rect.width < MIN_WIDTH_FOR_ANY_LABEL {
                 { "+" }

@@ -21,6 +21,7 @@ use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedCluster;
 use crate::model::{AppState, Effect, Event};
 use crate::rc_by_pointer::RcByPointer;
+use crate::ui::widgets::events::is_repeated_click;
 
 /// Clones share the same state.
 #[derive(Clone, PartialEq)]
@@ -121,6 +122,19 @@ impl Session {
     ) -> Callback<MouseEvent> {
         let session = self.clone();
         Callback::from(move |_| session.send(event.clone()))
+    }
+
+    /// Like [`Session::on_click`], but a double click sends `event` only once.
+    pub(crate) fn on_single_click<T: Into<Event> + Clone + 'static>(
+        &self,
+        event: T,
+    ) -> Callback<MouseEvent> {
+        let session = self.clone();
+        Callback::from(move |click| {
+            if !is_repeated_click(&click) {
+                session.send(event.clone());
+            }
+        })
     }
 
     pub(crate) fn show_problem(&self, text: impl Into<String>) {

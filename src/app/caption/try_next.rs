@@ -17,6 +17,7 @@ use crate::browser::focus;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
+use crate::ui::widgets::events::is_repeated_click;
 use crate::ui::widgets::permit::PermissionContext;
 
 #[derive(Properties, PartialEq)]
@@ -119,7 +120,7 @@ fn suggested_action<'a>(
         |action: &Action| permission.is_none_or(|permission| permission.allows(action));
     match props.suggestion.as_ref()? {
         Suggestion::AddNode if is_allowed(&Action::Add(NodeId(1))) => {
-            Some(("Add a node", session.on_click(Shortcut::AddNode)))
+            Some(("Add a node", session.on_single_click(Shortcut::AddNode)))
         }
         Suggestion::AddNode | Suggestion::Lessons => {
             Some(("Start a lesson", session.on_click(Shortcut::Lessons)))
@@ -166,11 +167,6 @@ pub(crate) fn demonstration_button(
 
     let title = sentence(demonstration.hint());
     html! { <button type="button" {class} {title} {onclick}>{ demonstration.label() }</button> }
-}
-
-/// Whether this is the second or a later click in a quick series, such as a double click.
-fn is_repeated_click(click: &MouseEvent) -> bool {
-    click.detail() >= 2
 }
 
 /// A suggestion's button disappears while its step is narrated. Moving the focus to its container

@@ -1,7 +1,7 @@
 //! Helpers for event handlers, which read the control that fired an event or build a common kind of
 //! callback.
 
-use web_sys::{Event, HtmlInputElement, HtmlSelectElement};
+use web_sys::{Event, HtmlInputElement, HtmlSelectElement, MouseEvent};
 use yew::{Callback, TargetCast, UseStateHandle};
 
 /// The value of the input, text area, or select that fired `event`.
@@ -18,6 +18,11 @@ pub(crate) fn is_checked(event: Event) -> bool {
 pub(crate) fn selected_index(event: Event) -> usize {
     let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
     usize::try_from(index).unwrap_or_default()
+}
+
+/// Whether this is the second or a later click in a quick series, such as a double click.
+pub(crate) fn is_repeated_click(click: &MouseEvent) -> bool {
+    click.detail() >= 2
 }
 
 /// Creates a callback that owns `captured` and passes it to `handler` on every call. This saves

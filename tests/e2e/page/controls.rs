@@ -25,6 +25,59 @@ async fn a_request_goes_to_any_node_once_the_chosen_node_is_gone() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
+async fn a_choice_stays_visible_while_its_menu_is_hidden() -> Outcome {
+    let scenario = async |page: &Page| {
+        page.select_target_node("n4").await?;
+
+        page.click("button", "Send to: n4").await?;
+
+        page.wait_until_gone("group", "Options in force").await?;
+        Ok(page.wait_for_focus("button", "More").await?)
+    };
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn closing_the_options_keeps_a_transaction() -> Outcome {
+    const TYPED_KEY: &str = "() => document.querySelector('.request-row input')?.value";
+
+    let scenario = async |page: &Page| {
+        for button in ["More", "Revisions…", "Transaction…"] {
+            page.click("button", button).await?;
+        }
+        page.fill("Row 1: key", "checking").await?;
+
+        for button in ["Revisions…", "More", "More", "Revisions…"] {
+            page.click("button", button).await?;
+        }
+
+        assert_eq!(page.wait_for_js("the typed key", TYPED_KEY, &[]).await?, "checking");
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_double_click_adds_one_node() -> Outcome {
+    const DOUBLE_CLICK: &str =
+        "for (const detail of [1, 2]) document.querySelector('[data-adds=true]')
+        .dispatchEvent(new MouseEvent('click', { detail, bubbles: true }))";
+
+    let scenario = async |page: &Page| {
+        page.wait_for_leader_except(&[]).await?;
+
+        page.run_js(DOUBLE_CLICK).await?;
+
+        page.find("group", "n6").await?;
+        Ok(page.wait_until_gone("group", "n7").await?)
+    };
+    Window::LAPTOP.open("?seed=42&speed=1000", scenario).await
+}
+
+#[tokio::test]
 async fn the_remote_moves_through_a_lesson_from_the_timeline_and_from_a_field() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
