@@ -19,8 +19,21 @@ struct Size {
 }
 
 impl Size {
+    /// The space that a key takes up if it has `value`.
+    fn of_entry(key: &Key, value: Option<&Value>) -> Self {
+        let bytes = |value: &Value| key.as_str().len() + value.as_str().len();
+        value.map(|value| Self { keys: 1, bytes: bytes(value) }).unwrap_or_default()
+    }
+
     fn plus(self, other: Self) -> Self {
         Self { keys: self.keys + other.keys, bytes: self.bytes + other.bytes }
+    }
+
+    fn saturating_minus(self, other: Self) -> Self {
+        Self {
+            keys: self.keys.saturating_sub(other.keys),
+            bytes: self.bytes.saturating_sub(other.bytes),
+        }
     }
 }
 
@@ -31,28 +44,30 @@ pub fn check_capacity(cluster: &Cluster, operation: &Operation) -> Result<(), Cu
     let in_progress = || cluster.request_traces().map(|request| &request.operation);
 
     // First assume that every key is new. That overestimates the growth, but needs no lookups.
-    if exceeded_limit(store, &Store::new(), operation, in_progress(), MAX_SIZE).is_none() {
+    let no_keys = Store::new();
+    let most_added = growth(&no_keys, operation);
+    if exceeded_limit(store, &no_keys, most_added, in_progress(), MAX_SIZE).is_none() {
         return Ok(());
     }
 
-    let Some(limit) = exceeded_limit(store, store, operation, in_progress(), MAX_SIZE) else {
+    let added = net_growth(store, operation, &Vec::from_iter(in_progress()));
+    let Some(limit) = exceeded_limit(store, store, added, in_progress(), MAX_SIZE) else {
         return Ok(());
     };
     let body = format!("the store has reached its limit of {limit}; delete keys to make room");
     Err(CurlAnswer::new(507, body))
 }
 
-/// Describes the limit that `operation` would exceed, if any. A write to a key in `overwritable`
-/// counts only for the amount by which the value grows.
+/// Describes the limit that the store would exceed if it grew by `added`, if any. A write in
+/// progress to a key in `overwritable` counts only for the amount by which the value grows.
 fn exceeded_limit<'a>(
     store: &Store,
     overwritable: &Store,
-    operation: &Operation,
+    added: Size,
     in_progress: impl Iterator<Item = &'a Operation>,
     max: Size,
 ) -> Option<String> {
-    let added = growth(overwritable, operation);
-    if added.bytes == 0 {
+    if added.keys == 0 && added.bytes == 0 {
         return None;
     }
 
@@ -63,7 +78,7 @@ fn exceeded_limit<'a>(
     if added.keys > 0 && total.keys > max.keys {
         return Some(format!("{} keys", grouped(max.keys as u64)));
     }
-    if total.bytes > max.bytes {
+    if added.bytes > 0 && total.bytes > max.bytes {
         return Some(format!("{} bytes of keys and values", grouped(max.bytes as u64)));
     }
     None
@@ -72,17 +87,28 @@ fn exceeded_limit<'a>(
 /// How much an operation could add to `store`. It gets no credit for space that it frees.
 fn growth(store: &Store, operation: &Operation) -> Size {
     let Operation::Write(command) = operation else { return Size::default() };
-    let sets = command.changes().filter_map(|(key, value)| Some(growth_by_set(store, key, value?)));
-    sets.fold(Size::default(), Size::plus)
+    let growth_by_change = |(key, value)| {
+        Size::of_entry(key, value).saturating_minus(Size::of_entry(key, store.get(key)))
+    };
+    command.changes().map(growth_by_change).fold(Size::default(), Size::plus)
 }
 
-fn growth_by_set(store: &Store, key: &Key, value: &Value) -> Size {
-    match store.get(key) {
-        Some(old) => {
-            Size { keys: 0, bytes: value.as_str().len().saturating_sub(old.as_str().len()) }
-        }
-        None => Size { keys: 1, bytes: key.as_str().len() + value.as_str().len() },
-    }
+/// Like [`growth`], but subtracts the space that the operation frees. That excludes the keys that a
+/// request in progress changes too, or both requests could use the same space.
+fn net_growth(store: &Store, operation: &Operation, in_progress: &[&Operation]) -> Size {
+    let Operation::Write(command) = operation else { return Size::default() };
+    let other_writes = || in_progress.iter().filter_map(|other| other.command());
+
+    let freed = command
+        .changes()
+        .map(|(key, new)| {
+            (key, Size::of_entry(key, store.get(key)).saturating_minus(Size::of_entry(key, new)))
+        })
+        .filter(|(key, freed)| {
+            freed.bytes > 0 && other_writes().all(|other| other.change_to(key).is_none())
+        })
+        .fold(Size::default(), |total, (_, freed)| total.plus(freed));
+    growth(store, operation).saturating_minus(freed)
 }
 
 #[cfg(test)]
@@ -122,15 +148,16 @@ mod tests {
             ("set a 4321", "set d 12345", None),
             ("delete a", "set d 12345", None),
             ("get a", "set d 12345", None),
+            // A transaction can use the space that it frees, unless another request may take it.
+            ("txn delete a set c 1234", "set d 12345", None),
+            ("txn set a 1 set c 12", "get a", None),
+            ("txn delete a set c 1234567", "get a", bytes),
+            ("txn delete b set c 12", "txn delete b set d 12", Some("3 keys")),
         ] {
             let max = Size { keys: 3, bytes: 10 };
-            let found = exceeded_limit(
-                store,
-                store,
-                &operation(line),
-                [operation(in_progress)].iter(),
-                max,
-            );
+            let other = operation(in_progress);
+            let added = net_growth(store, &operation(line), &[&other]);
+            let found = exceeded_limit(store, store, added, [&other].into_iter(), max);
             assert_eq!(found.as_deref(), limit, "{line} during {in_progress}");
         }
     }
