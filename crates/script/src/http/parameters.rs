@@ -64,6 +64,14 @@ pub(super) fn to_value(text: &str) -> Result<Value, CurlAnswer> {
     Value::new(text).map_err(|error| CurlAnswer::new(413, error.to_string()))
 }
 
+pub(super) fn to_revision(text: &str) -> Result<Revision, CurlAnswer> {
+    text.parse().map(Revision).map_err(|_| {
+        CurlAnswer::bad_request(format!(
+            "`revision` must be a whole number of at least 0, not `{text:.40}`"
+        ))
+    })
+}
+
 /// Parses a lifetime such as `5s`. One that's given over HTTP is always in real time.
 pub fn to_ttl(text: &str) -> Result<Ttl, CurlAnswer> {
     read_duration(text).and_then(|duration| Ttl::new(duration, TtlClock::Real)).ok_or_else(|| {
@@ -112,12 +120,7 @@ impl<'a> Parameters<'a> {
 
     /// Parses the optional `revision`.
     pub(super) fn revision(self) -> Result<Option<Revision>, CurlAnswer> {
-        let Some(text) = self.optional("revision") else { return Ok(None) };
-        text.parse().map(|number| Some(Revision(number))).map_err(|_| {
-            CurlAnswer::bad_request(format!(
-                "`revision` must be a whole number of at least 0, not `{text:.40}`"
-            ))
-        })
+        self.optional("revision").map(to_revision).transpose()
     }
 
     /// Parses a write's conditions, which are the optional `revision` and `expected`.

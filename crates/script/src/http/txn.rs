@@ -4,7 +4,7 @@ use kvorum_raft::store::{Condition, Expected, KeyChange, Revision, Txn, TxnError
 use serde::Deserialize;
 
 use super::CurlAnswer;
-use super::parameters::{to_key, to_ttl, to_value};
+use super::parameters::{to_key, to_revision, to_ttl, to_value};
 
 const EXAMPLE: &str = r#"{"if":[{"key":"a","revision":7}],"set":[{"key":"a","value":"50"}]}"#;
 
@@ -23,8 +23,16 @@ struct Body {
 #[serde(deny_unknown_fields, expecting = "an object with `key` and either `revision` or `value`")]
 struct ConditionBody {
     key: String,
-    revision: Option<u64>,
+    revision: Option<RevisionBody>,
     value: Option<String>,
+}
+
+/// Clients get revisions from a header, so they may pass them on as text.
+#[derive(Deserialize)]
+#[serde(untagged, expecting = "`revision` must be a whole number of at least 0")]
+enum RevisionBody {
+    Number(u64),
+    Text(String),
 }
 
 #[derive(Deserialize)]
@@ -58,8 +66,9 @@ pub(super) fn parse_body(json: &str) -> Result<Txn, CurlAnswer> {
 
 fn to_condition(body: &ConditionBody) -> Result<Condition, CurlAnswer> {
     let key = to_key(&body.key)?;
-    let expected = match (body.revision, &body.value) {
-        (Some(revision), None) => Expected::Revision(Revision(revision)),
+    let expected = match (&body.revision, &body.value) {
+        (Some(RevisionBody::Number(number)), None) => Expected::Revision(Revision(*number)),
+        (Some(RevisionBody::Text(text)), None) => Expected::Revision(to_revision(text)?),
         (None, Some(value)) => Expected::Value(to_value(value)?),
         (None, None) | (Some(_), Some(_)) => {
             return Err(CurlAnswer::bad_request(format!(
