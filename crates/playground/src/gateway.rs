@@ -5,6 +5,7 @@
 //! its response.
 
 mod capacity;
+mod forecast;
 mod repair;
 mod revisions;
 #[cfg(test)]
@@ -24,6 +25,7 @@ use crate::view::{NodeView, Status};
 use crate::{Input, Playground, Problem, Ticket};
 
 pub use capacity::{MAX_STORE_BYTES, MAX_STORE_KEYS, check_capacity};
+pub(crate) use forecast::check_commits;
 pub use repair::{has_experiment, repair_actions, repair_advice};
 pub use revisions::{enable_revisions, has_real_lifetimes, unsupported_by_programs};
 
@@ -112,6 +114,9 @@ impl Gateway {
         playground: &mut Playground,
     ) -> Result<(), CurlAnswer> {
         check_capacity(playground.cluster(), &submission.operation)?;
+        if let Operation::Change(Change::Remove(node)) = submission.operation {
+            forecast::check_removal(playground.cluster(), node)?;
+        }
 
         let Submission { operation, via, client } = submission.clone();
         playground

@@ -12,6 +12,7 @@ use kvorum_sim::cluster::ActionError;
 use kvorum_sim::cluster::Cluster;
 
 use crate::director::explain_missing_majority;
+use crate::gateway::check_commits;
 use crate::projection::program::{latest_store, store_of};
 use crate::{Input, Playground, story};
 
@@ -29,7 +30,7 @@ impl Playground {
 
         match explain_missing_majority(self.cluster()) {
             Some(reason) => Err(CurlAnswer::unavailable(reason)),
-            None => Ok(()),
+            None => check_commits(self.cluster()),
         }
     }
 

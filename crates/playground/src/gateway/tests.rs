@@ -138,3 +138,43 @@ fn a_write_is_not_resent_if_its_session_may_have_expired_after_it_was_executed()
     "#]]
     .assert_debug_eq(&responses);
 }
+
+#[test]
+fn a_removal_that_would_leave_no_running_majority_is_rejected() {
+    let mut playground = Playground::new(5, 1);
+    act(&mut playground, "kill n5");
+
+    let statuses = ["nodes/n1", "nodes/n3", "nodes/n4", "set?key=k&value=v", "nodes/n5"]
+        .map(|request| send(&mut playground, request).status);
+
+    assert_eq!(statuses, [200, 200, 409, 200, 200]);
+}
+
+#[test]
+fn a_removal_counts_the_ones_that_are_still_in_progress() {
+    let mut playground = Playground::new(4, 1);
+    act(&mut playground, "kill n4");
+    send(&mut playground, "set?key=k&value=v");
+    let mut gateway = Gateway::default();
+
+    let [first, second] = [1, 2].map(|node| {
+        let route = Route::parse_with_query(&format!("nodes/n{node}")).unwrap();
+        gateway.start_request(node, &route, None, &mut playground).map(|response| response.status)
+    });
+
+    assert_eq!([first, second], [None, Some(409)]);
+}
+
+#[test]
+fn the_health_check_fails_whenever_a_write_would() {
+    for faults in
+        [&["kill n3", "remove n1"][..], &["network latency 2s"], &["disk n1 full", "disk n2 full"]]
+    {
+        let mut playground = Playground::new(3, 1);
+        send(&mut playground, "set?key=k&value=v");
+        faults.iter().for_each(|fault| act(&mut playground, fault));
+        assert_eq!(send(&mut playground, "set?key=k&value=w").status, 503, "{faults:?}");
+
+        assert_eq!(send(&mut playground, "health").status, 503, "{faults:?}");
+    }
+}
