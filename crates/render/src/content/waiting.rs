@@ -9,7 +9,7 @@ use kvorum_playground::view::{EntryView, MAX_EXCERPT_CHARS, NodeView, excerpt};
 use kvorum_raft::store::{Command, Expected, Key, Revision, Value};
 
 use super::rows::is_applied;
-use super::write::{Write, command_in};
+use super::write::{Write, request_in};
 
 /// A key's state, as far as a view knows it. Each part is `None` if it's unknown.
 #[derive(Clone, Default)]
@@ -118,6 +118,12 @@ impl Replay<'_> {
     }
 }
 
+fn command_with_revision(entry: &EntryView) -> Option<(Command, Revision)> {
+    let request = request_in(&entry.what)?;
+    // In a restored store, the revision is higher than the index.
+    Some((request.command, request.stamp.revision.max(Revision(entry.index))))
+}
+
 /// The writes that `node` hasn't applied yet, oldest first. `stored` looks up a key in its store.
 #[inline(never)]
 pub(super) fn waiting_writes<'a>(
@@ -126,16 +132,16 @@ pub(super) fn waiting_writes<'a>(
 ) -> Vec<(&'a EntryView, Write)> {
     let mut replay = Replay { stored, written: BTreeMap::new(), touched: BTreeMap::new() };
     let unapplied = node.log.iter().filter(|entry| !is_applied(node, entry));
-    let unapplied: Vec<_> = unapplied.map(|entry| (entry, command_in(&entry.what))).collect();
+    let unapplied: Vec<_> = unapplied.map(|entry| (entry, command_with_revision(entry))).collect();
 
     // Decoding the rest of the log is only worthwhile if a revision or a lifetime matters.
     let mut commands = unapplied.iter().filter_map(|(_, command)| command.as_ref());
-    if commands.any(|command| command.is_conditional() && command.basic().is_none()) {
+    if commands.any(|(command, _)| command.is_conditional() && command.basic().is_none()) {
         for entry in node.log.iter().filter(|entry| is_applied(node, entry)) {
             if !node.has_failed_condition(entry.index)
-                && let Some(command) = command_in(&entry.what)
+                && let Some((command, revision)) = command_with_revision(entry)
             {
-                replay.note_applied(&command, Revision(entry.index));
+                replay.note_applied(&command, revision);
             }
         }
     }
@@ -143,7 +149,7 @@ pub(super) fn waiting_writes<'a>(
     let mut waiting = Vec::new();
     for (entry, command) in unapplied {
         let writes = match command {
-            Some(command) => replay.play(&command, Revision(entry.index)),
+            Some((command, revision)) => replay.play(&command, revision),
             None => Write::all_in_entry(&entry.what),
         };
         waiting.extend(writes.into_iter().map(|write| (entry, write)));

@@ -19,8 +19,12 @@ pub(super) struct Write {
 
 /// The command in a built-in node's log entry.
 pub(super) fn command_in(entry: &EntryText) -> Option<Command> {
+    request_in(entry).map(|request| request.command)
+}
+
+pub(super) fn request_in(entry: &EntryText) -> Option<Request> {
     let EntryText::Payload(Payload::Command(data)) = entry else { return None };
-    Some(Request::decode(data.as_bytes())?.command)
+    Request::decode(data.as_bytes())
 }
 
 impl Write {

@@ -258,6 +258,13 @@ pub const GRAMMAR: &[Form] = &[
         settings::timing,
     ),
     form(
+        "revision-offset NUMBER",
+        "makes the revision of each later write this much higher than its log index, as in a \
+         restored store",
+        "revision-offset 1000",
+        settings::revision_offset,
+    ),
+    form(
         "rule RULE on|off",
         "turns one of Raft's rules on or off",
         "rule step-down off",

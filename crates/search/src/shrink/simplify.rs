@@ -124,6 +124,7 @@ pub(super) fn without_node(action: &Action, removed: NodeId) -> Option<Action> {
         | Action::Network(_)
         | Action::Snapshots { .. }
         | Action::Timing(_)
+        | Action::RevisionOffset(_)
         | Action::Rule { .. }
         | Action::Clients(_)
         | Action::Actor { .. }

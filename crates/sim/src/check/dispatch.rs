@@ -133,7 +133,8 @@ impl Run {
                     result = result.and(self.clients.applied(*by, *index, *request));
                 }
                 ServerEvent::Executed(executed) => {
-                    result = result.and(self.store.executed(self.cluster.now(), executed));
+                    let offset = self.cluster.revision_offset();
+                    result = result.and(self.store.executed(self.cluster.now(), executed, offset));
                 }
                 ServerEvent::Accepted { by, term, id, change } => {
                     self.changes.accepted(*by, *term, *id, change.as_ref());

@@ -2,7 +2,8 @@
 //! one key's value at a time:
 //!
 //! - A transaction makes all of its changes if its conditions hold, and otherwise none.
-//! - A write gives its keys the index of its entry as their revision, and nothing else changes one.
+//! - A write gives its keys the index of its entry as their revision, plus the offset in a restored
+//!   store, and nothing else changes one.
 //! - A key lasts for its whole lifetime after its latest write or renewal.
 //! - A watch never reports a revision that hasn't been committed.
 //!
@@ -36,7 +37,7 @@ pub(super) struct StoreChecks {
     inherited_ages: Option<Arc<BTreeMap<Revision, Duration>>>,
     /// The highest rate that any clock has had, in millionths. A leader can only go by its own.
     fastest_rate: u64,
-    /// The highest index at which any node has executed a request.
+    /// The highest revision of any request that a node has executed.
     highest_executed: u64,
     pending_watches: SortedSet<RequestId>,
     pub(super) transactions: u64,
@@ -64,13 +65,22 @@ impl StoreChecks {
 
     /// Checks a request the first time that it's executed.
     #[inline(never)]
-    pub(super) fn executed(&mut self, now: Time, executed: &Executed) -> Result<(), Violation> {
-        self.highest_executed = self.highest_executed.max(executed.index.get());
+    pub(super) fn executed(
+        &mut self,
+        now: Time,
+        executed: &Executed,
+        revision_offset: u64,
+    ) -> Result<(), Violation> {
+        // The entry may be from when the offset was lower, so only its stamp has the exact number.
+        let index = executed.index.get();
+        let stamped = executed.request.stamp.revision;
+        let revision = stamped.clamp(Revision(index), Revision(index + revision_offset));
+        self.highest_executed = self.highest_executed.max(revision.0);
 
         let result = match &executed.request.command {
             Command::Set { .. } | Command::Delete { .. } | Command::Cas { .. } => {
                 self.end_lifetime(executed);
-                return check_reported_revision(executed);
+                return check_reported_revision(executed, revision);
             }
             Command::Txn(txn) => {
                 self.transactions += 1;
@@ -82,7 +92,7 @@ impl StoreChecks {
 
         self.revised_commands += 1;
         self.record_lifetimes(now, executed);
-        result.and(check_revisions(executed))
+        result.and(check_revisions(executed, revision))
     }
 
     /// Checks that each key that an expiry has removed had a lifetime, and had used it up.
@@ -204,7 +214,7 @@ fn check_atomicity(txn: &Txn, executed: &Executed) -> Result<(), Violation> {
 }
 
 /// Checks the revision of each key that a transaction, renewal, or expiry has left in the store.
-fn check_revisions(executed: &Executed) -> Result<(), Violation> {
+fn check_revisions(executed: &Executed, revision: Revision) -> Result<(), Violation> {
     let command = &executed.request.command;
     let has_succeeded = executed.applied.outcome == Outcome::Written;
 
@@ -212,7 +222,7 @@ fn check_revisions(executed: &Executed) -> Result<(), Violation> {
         let Some(after) = after else { return true };
         let old_revision = before.as_ref().map(|before| before.revision);
         if has_succeeded && command.change_to(key).is_some() {
-            after.revision.0 == executed.index.get() && Some(after.revision) > old_revision
+            after.revision == revision && Some(after.revision) > old_revision
         } else {
             Some(after.revision) == old_revision
         }
@@ -221,11 +231,11 @@ fn check_revisions(executed: &Executed) -> Result<(), Violation> {
 }
 
 /// Checks the revision that a plain write stores and reports, unless its entry has none.
-fn check_reported_revision(executed: &Executed) -> Result<(), Violation> {
+fn check_reported_revision(executed: &Executed, revision: Revision) -> Result<(), Violation> {
     let has_revision = executed.request.stamp.revision != Revision::FIRST;
     let has_written = executed.applied.outcome == Outcome::Written;
-    let index = Revision(executed.index.get());
-    let is_right = executed.applied.revision == Some(index) && executed.stored_revision == index;
+    let is_right =
+        executed.applied.revision == Some(revision) && executed.stored_revision == revision;
     if has_revision && has_written && !is_right {
         return wrong_revision(executed);
     }

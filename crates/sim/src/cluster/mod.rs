@@ -87,6 +87,9 @@ pub use timers::TouchedNodes;
 /// The maximum number of nodes in a cluster.
 pub const MAX_NODES: usize = 51;
 
+/// This leaves room for trillions of writes below 2^53, above which JavaScript rounds integers.
+pub const MAX_REVISION_OFFSET: u64 = 9_000_000_000_000_000;
+
 /// The user's own client.
 pub const YOU: ClientId = ClientId::YOU;
 
@@ -126,6 +129,8 @@ pub struct Cluster {
     is_continued: bool,
     /// Whether leaders give new writes a revision. Once this is set, it stays set.
     has_revisions: bool,
+    /// See [`Action::RevisionOffset`].
+    revision_offset: u64,
     /// The next event, cached until the next step or action.
     next: Option<(Time, Event)>,
     timers: TimerCache,
@@ -196,6 +201,7 @@ impl Cluster {
             events: 0,
             is_continued: false,
             has_revisions: simulation_version.starts_with_revisions(),
+            revision_offset: 0,
             next: None,
             timers: TimerCache::EMPTY,
             machines: ByNode::new(),

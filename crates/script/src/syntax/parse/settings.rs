@@ -33,6 +33,10 @@ pub(crate) fn snapshot(input: Input<'_, '_>) -> ModalResult<Command> {
     Ok(action_command(Action::Snapshots { every, chunk }))
 }
 
+pub(crate) fn revision_offset(input: Input<'_, '_>) -> ModalResult<Command> {
+    Ok(action_command(Action::RevisionOffset(number(input)?)))
+}
+
 pub(crate) fn rule(input: Input<'_, '_>) -> ModalResult<Command> {
     let rules = Rule::TABLE.iter().map(|about| (about.name, about.rule));
     let rule = choice(input, "a rule such as step-down", rules)?;

@@ -13,7 +13,7 @@ use kvorum_raft::{NodeId, Refusal, Rule, Rules};
 
 use crate::cluster::{
     ActorAction, ActorError, ActorName, Consistency, DiskState, Hold, LinkChange, MAX_NODES,
-    MessageRef, Offset, Operation, Rate, Workload,
+    MAX_REVISION_OFFSET, MessageRef, Offset, Operation, Rate, Workload,
 };
 
 /// Something that a user or script does to a cluster. Its `Display` output is the equivalent script
@@ -70,6 +70,9 @@ pub enum Action {
     Snapshots { every: Option<u64>, chunk: Option<u32> },
     /// Changes the timing settings on every node.
     Timing(Timing),
+    /// Makes each new write's revision this much higher than the index of its entry. A store that
+    /// was restored from a backup does this, so that it never gives out a revision twice.
+    RevisionOffset(u64),
     /// Turns one of Raft's rules on or off on every node.
     Rule { rule: Rule, on: bool },
     /// Makes a node's election timer expire now.
@@ -166,6 +169,8 @@ pub enum ActionError {
     NoMessage(MessageRef),
     /// A setting is out of range, or a range ends before it starts.
     BadTiming,
+    /// The offset of the revisions is lower than the current one, or above the maximum.
+    BadRevisionOffset,
     /// The workload has no clients, has no keys, or its interval is too short.
     EmptyWorkload,
     /// The workload has too many clients or keys.
@@ -200,6 +205,7 @@ impl Action {
                 | Self::Transfer(_)
                 | Self::Snapshot(_)
                 | Self::Hold(_)
+                | Self::RevisionOffset(_)
         )
     }
 
@@ -261,6 +267,7 @@ impl fmt::Display for Action {
                 Ok(())
             }
             Self::Timing(timing) => write!(f, "timing{timing}"),
+            Self::RevisionOffset(offset) => write!(f, "revision-offset {offset}"),
             Self::Rule { rule, on } => write!(f, "rule {rule} {}", if *on { "on" } else { "off" }),
             Self::Timeout(node) => write!(f, "timeout {node}"),
             Self::Hold(hold) => hold.fmt(f),
@@ -410,6 +417,9 @@ impl fmt::Display for ActionError {
                 write!(f, "{node} is too high: the highest name is n9999")
             }
             Self::BadTiming => f.write_str(BAD_TIMING),
+            Self::BadRevisionOffset => {
+                write!(f, "the offset can't go down, and it can be at most {MAX_REVISION_OFFSET}")
+            }
             Self::EmptyWorkload => {
                 write!(f, "a workload needs at least 1 client, 1 key, and 1ms between requests")
             }

@@ -8,8 +8,8 @@ use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
 use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 use crate::cluster::{
-    ActorError, Cluster, DiskState, FactKind, Fault, Hold, LinkChange, Machine, MessageRef,
-    Operation, RequestId, Status, TouchedNodes, Workload, YOU,
+    ActorError, Cluster, DiskState, FactKind, Fault, Hold, LinkChange, MAX_REVISION_OFFSET,
+    Machine, MessageRef, Operation, RequestId, Status, TouchedNodes, Workload, YOU,
 };
 
 /// The shortest interval allowed for timers and workload clients. Anything shorter is too fast to
@@ -63,6 +63,7 @@ impl Cluster {
             Action::Snapshot(node) => self.snapshot(*node)?,
             Action::Snapshots { every, chunk } => self.set_snapshots(*every, *chunk)?,
             Action::Timing(timing) => self.set_timing(*timing)?,
+            Action::RevisionOffset(offset) => self.set_revision_offset(*offset)?,
             Action::Rule { rule, on } => self.switch_rule(*rule, *on),
             Action::Timeout(node) => self.time_out(*node)?,
             Action::Message { which, handling } => self.apply_message_action(*which, *handling)?,
@@ -73,6 +74,15 @@ impl Cluster {
             Action::Actor { name, action } => self.apply_to_actor(name, action)?,
         }
         Ok(None)
+    }
+
+    fn set_revision_offset(&mut self, offset: u64) -> Result<(), ActionError> {
+        if !(self.revision_offset..=MAX_REVISION_OFFSET).contains(&offset) {
+            return Err(ActionError::BadRevisionOffset);
+        }
+        self.revision_offset = offset;
+        self.has_revisions = true;
+        Ok(())
     }
 
     /// Tries the actions in order on a copy of the cluster, and returns the first error.

@@ -37,6 +37,9 @@ pub(super) fn actions(cluster: &Cluster, store_bytes: usize) -> Vec<Action> {
     actions.push(Action::Clients(cluster.workload().copied()));
     actions.push(Action::Chaos(cluster.chaos()));
     actions.push(Action::Hold(cluster.hold));
+    if cluster.revision_offset > 0 {
+        actions.push(Action::RevisionOffset(cluster.revision_offset));
+    }
     actions
 }
 
@@ -71,6 +74,7 @@ pub(super) fn is_setup_action(action: &Action) -> bool {
             | Action::Cpu { .. }
             | Action::Clock { .. }
             | Action::Hold(_)
+            | Action::RevisionOffset(_)
     )
 }
 

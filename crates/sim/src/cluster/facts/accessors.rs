@@ -259,6 +259,11 @@ impl Cluster {
         self.has_revisions
     }
 
+    /// How much higher a new write's revision is than the index of its entry.
+    pub fn revision_offset(&self) -> u64 {
+        self.revision_offset
+    }
+
     /// How long a client session can be idle before it expires.
     pub fn session_lasts(&self) -> Duration {
         self.session_timeout

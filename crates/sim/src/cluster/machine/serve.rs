@@ -66,11 +66,12 @@ impl Cluster {
         let machine = self.machines.get(&node_id)?;
         let wall_time = machine.clock.calendar(self.env.now);
         let next_index = Index::after(machine.node()?.log().last_index());
+        let revision = Revision(next_index.get() + self.revision_offset);
         Some(Stamp {
             at: (wall_time + self.clients.epoch).as_micros(),
             session_lasts: self.session_timeout.as_micros(),
             once: self.settings.rules.on(Rule::DuplicateSuppression),
-            revision: if self.has_revisions { Revision(next_index.get()) } else { Revision::FIRST },
+            revision: if self.has_revisions { revision } else { Revision::FIRST },
         })
     }
 
