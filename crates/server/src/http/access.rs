@@ -3,7 +3,8 @@
 //! The server is meant for local clients, the participants in a class, and tabs that were loaded
 //! from it. It rejects requests from other websites, even if a site makes its own host name resolve
 //! to this machine (DNS rebinding). Clients that connect to the `--listen` address can authenticate
-//! with a token instead.
+//! with a token instead. If the store has a token or credentials, the app's port requires a token
+//! too, because every account on this machine can reach it.
 //!
 //! Browsers say which site made a request (`Sec-Fetch-Site`) only if its address is one that they
 //! consider secure, which for plain HTTP means `localhost`, 127.0.0.0/8, or `[::1]`. At any other
@@ -14,12 +15,14 @@
 //! link's fragment, so it's up to that page to decide whether the user has to confirm the link.
 
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
+use kvorum_script::parse_form;
 
 use crate::api;
 use crate::token::Token;
@@ -125,15 +128,15 @@ fn landing_page() -> Response {
     (headers, Html(include_str!("landing.html"))).into_response()
 }
 
-/// Middleware that responds with status 401 unless the request has the right bearer token.
+/// Middleware that responds with status 401 unless the request has one of these bearer tokens.
 pub(crate) async fn check_token(
-    State(token): State<Token>,
+    State(tokens): State<Arc<[Token]>>,
     request: Request,
     next: Next,
 ) -> Response {
     let is_health_check = request.uri().path().trim_matches('/') == "health";
     match bearer_token(request.headers()) {
-        Some(given) if token.matches(given) => next.run(request).await,
+        Some(given) if is_among(&tokens, given) => next.run(request).await,
         Some(_) => unauthorized("the token is wrong\n"),
         // Many load balancers can't add a header to their health checks.
         None if is_health_check => hide_error_details(next.run(request).await),
@@ -141,6 +144,28 @@ pub(crate) async fn check_token(
             "this store requires a token; send it in the header `Authorization: Bearer TOKEN`\n",
         ),
     }
+}
+
+/// Middleware that lets a tab connect only if its request's query has one of these tokens. Browsers
+/// can't add a header to a WebSocket's request. The app's files contain no data, so they need none.
+pub(crate) async fn check_tab_token(
+    State(tokens): State<Arc<[Token]>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let query = parse_form(request.uri().query().unwrap_or_default().as_bytes());
+    let has_token =
+        query.iter().flatten().any(|(name, value)| name == "token" && is_among(&tokens, value));
+    if has_token || !request.uri().path().starts_with("/hub/") {
+        return next.run(request).await;
+    }
+    unauthorized(
+        "This store requires a token, so open the link that Kvorum printed when it started.",
+    )
+}
+
+fn is_among(tokens: &[Token], given: &str) -> bool {
+    tokens.iter().any(|token| token.matches(given))
 }
 
 fn unauthorized(message: &'static str) -> Response {

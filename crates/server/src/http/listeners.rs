@@ -2,7 +2,6 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::pin::Pin;
-#[cfg(feature = "https")]
 use std::sync::Arc;
 use std::time::Duration;
 use std::{future, io};
@@ -50,6 +49,8 @@ pub type Serving = Pin<Box<dyn Future<Output = Result<()>> + Send>>;
 pub struct Listeners {
     /// Serves the app, including its fault controls, as well as the HTTP API.
     pub page: TcpListener,
+    /// Unless this is empty, tabs and HTTP clients need one of these tokens to use `page`.
+    pub page_tokens: Vec<Token>,
     pub store: Option<StoreListener>,
     /// When this future completes, the server finishes its open requests and returns.
     pub stop: Pin<Box<dyn Future<Output = ()> + Send>>,
@@ -93,7 +94,12 @@ impl StoreListener {
 impl From<TcpListener> for Listeners {
     /// Serves everything on a single socket and never stops.
     fn from(listener: TcpListener) -> Self {
-        Self { page: listener, store: None, stop: Box::pin(future::pending()) }
+        Self {
+            page: listener,
+            page_tokens: Vec::new(),
+            store: None,
+            stop: Box::pin(future::pending()),
+        }
     }
 }
 
@@ -120,11 +126,8 @@ impl Listeners {
             stopping: stopping.clone(),
         };
 
-        let all_routes = api_routes
-            .clone()
-            .layer(from_fn(safe_methods::reject_prefetched_writes))
-            .merge(app_routes.layer(map_response(forbid_framing)))
-            .layer(from_fn_with_state(access, access::check_origin));
+        let page_routes = page_routes(api_routes.clone(), app_routes, self.page_tokens.into());
+        let all_routes = page_routes.layer(from_fn_with_state(access, access::check_origin));
         let main_server = new_server(all_routes).serve(self.page);
         let store_server = async {
             if let Some(store) = self.store {
@@ -148,6 +151,18 @@ impl Listeners {
     }
 }
 
+fn page_routes(api_routes: Router, app_routes: Router, tokens: Arc<[Token]>) -> Router {
+    let api_routes = api_routes.layer(from_fn(safe_methods::reject_prefetched_writes));
+    let app_routes = app_routes.layer(map_response(forbid_framing));
+    if tokens.is_empty() {
+        return api_routes.merge(app_routes);
+    }
+
+    api_routes
+        .route_layer(from_fn_with_state(Arc::clone(&tokens), access::check_token))
+        .merge(app_routes.layer(from_fn_with_state(tokens, access::check_tab_token)))
+}
+
 fn idle_timeout(access: Access) -> Duration {
     match access {
         Access::Network => CLASS_IDLE_TIMEOUT,
@@ -158,7 +173,7 @@ fn idle_timeout(access: Access) -> Duration {
 /// Requires the token on every route or, if there's no token, accepts only local requests.
 fn restrict_access(routes: Router, token: Option<Token>) -> Router {
     match token {
-        Some(token) => routes.layer(from_fn_with_state(token, access::check_token)),
+        Some(token) => routes.layer(from_fn_with_state(Arc::from([token]), access::check_token)),
         None => routes.layer(from_fn_with_state(Access::ThisMachine, access::check_origin)),
     }
 }
