@@ -24,6 +24,8 @@ pub enum DataError {
     Missing(PathBuf),
     /// The journal ends before the last record that was synced.
     Incomplete(PathBuf),
+    /// The journal may have lost its end, because the file that would reveal that is damaged.
+    DamagedLastSync(PathBuf),
     /// The journal is intact, but its run can't be opened. The string says why.
     Rejected(PathBuf, String),
     /// The journal is intact, but replaying it doesn't reproduce the state that was recorded.
@@ -34,8 +36,13 @@ pub enum DataError {
     Full(PathBuf, usize),
 }
 
-pub(super) fn is_disk_full(error: &io::Error) -> bool {
+fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
+/// Whether a write failed only for lack of room, so that a smaller one may still succeed.
+pub(super) fn is_out_of_room(error: &io::Error) -> bool {
+    is_disk_full(error) || error.kind() == io::ErrorKind::FileTooLarge
 }
 
 impl DataError {
@@ -90,6 +97,7 @@ impl fmt::Display for DataError {
             ),
             Self::Missing(file) => f.write_str(&describe_missing(file)),
             Self::Incomplete(file) => f.write_str(&describe_incomplete(file)),
+            Self::DamagedLastSync(file) => f.write_str(&explain_damaged_last_sync(file)),
             Self::Rejected(file, reason) => write!(
                 f,
                 "The cluster in {} can't be reopened: {reason}. The file wasn't changed.{}",
@@ -112,14 +120,40 @@ impl fmt::Display for DataError {
                 path.display(),
                 bytes.div_ceil(1_000)
             ),
-            Self::Unwritable(path, error) if is_disk_full(error) => {
-                write!(f, "{} can't be written, because the disk is full.", path.display())
-            }
-            Self::Unwritable(path, error) => {
-                write!(f, "{} can't be written: {error}.", path.display())
-            }
+            Self::Unwritable(path, error) => f.write_str(&describe_unwritable(path, error)),
         }
     }
+}
+
+fn describe_unwritable(path: &Path, error: &io::Error) -> String {
+    let path = path.display();
+    if is_disk_full(error) {
+        format!("{path} can't be written, because the disk is full.")
+    } else if error.kind() == io::ErrorKind::FileTooLarge {
+        format!(
+            "{path} can't be written, because it has reached the limit on a file's size. Raise the \
+             limit that `ulimit -f` shows, and start Kvorum again."
+        )
+    } else {
+        format!("{path} can't be written: {error}.")
+    }
+}
+
+pub(super) fn describe_damaged_last_sync(journal: &Path) -> String {
+    format!(
+        "{} is damaged, so Kvorum can't tell whether {} has every acknowledged write.",
+        journal.with_file_name(super::LAST_SYNC).display(),
+        journal.display()
+    )
+}
+
+fn explain_damaged_last_sync(journal: &Path) -> String {
+    format!(
+        "{} Restore a backup, or delete {} to use the journal as it is.{}",
+        describe_damaged_last_sync(journal),
+        journal.with_file_name(super::LAST_SYNC).display(),
+        salvage_advice(journal)
+    )
 }
 
 fn describe_missing(journal: &Path) -> String {

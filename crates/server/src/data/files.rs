@@ -9,7 +9,7 @@ use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use super::error::is_disk_full;
+use super::error::is_out_of_room;
 #[cfg(test)]
 pub(super) use super::faults::intercept;
 use super::{CLASS, DataError, JOURNAL, permissions};
@@ -330,7 +330,7 @@ pub(super) fn check_replaceable(path: &Path) -> io::Result<()> {
 
     match create_and_remove() {
         // A full disk shouldn't keep the server from starting, since it can still serve reads.
-        Err(error) if is_disk_full(&error) => Ok(()),
+        Err(error) if is_out_of_room(&error) => Ok(()),
         result => result,
     }
 }

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use kvorum_server_protocol::Position;
 
-use super::error::is_disk_full;
+use super::error::is_out_of_room;
 use super::files::{self, FileStamp, OpenFile, Replacement, folder_changed_error};
 use super::journal::{self, Journal};
 use super::lock::FolderLock;
@@ -244,7 +244,7 @@ impl JournalFile {
 
             // A full disk leaves earlier records intact, but an I/O error may have destroyed other
             // bytes in the same block.
-            self.can_append = is_restored && is_disk_full(&error);
+            self.can_append = is_restored && is_out_of_room(&error);
             return Err(DataError::from_write(&self.path, record.len(), error));
         }
 

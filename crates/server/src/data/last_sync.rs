@@ -4,8 +4,11 @@
 //! one looks like a new store. Only a second file can tell them apart. A folder without that file,
 //! such as a backup of just the journal, is taken as it is.
 //!
-//! The file is one line that holds a [`Progress`] and a checksum. Unlike the journal's length, its
+//! The file's first line holds a [`Progress`] and a checksum. Unlike the journal's length, its
 //! progress stays the same when it's compacted, so the two files never have to change together.
+//!
+//! The second line, if there is one, is the time at which the file itself was created. It no longer
+//! matches in a copy of the folder, which tells the server that a backup is being restored.
 //!
 //! A crash must never leave the file ahead of the journal, so it follows two rules:
 //!
@@ -14,9 +17,9 @@
 //!   failure it's as recent as the operating system's last flush.
 //! - It's lowered and synced *before* the journal goes back, as it does for *Start over*.
 
-use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
+use std::{fs, io};
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::SavedRun;
@@ -25,6 +28,56 @@ use kvorum_server_protocol::Position;
 use super::files::{self, FileStamp, OpenFile};
 use super::{DataError, LAST_SYNC, RETRY_INTERVAL};
 use crate::logging::log;
+
+/// Takes the place of the creation time until a restored store has skipped its revisions.
+const RESTORING_LINE: &str = "restoring a backup  \n";
+
+/// A running server overwrites the file in place, so a reader can see a mixture of two versions.
+const READ_ATTEMPTS: usize = 3;
+
+/// The state of a folder's `last-sync` file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FoundLastSync {
+    Missing,
+    Damaged,
+    Copied(Progress),
+    Original(Progress),
+}
+
+impl FoundLastSync {
+    pub(super) fn in_folder(folder: &Path) -> Result<Self, DataError> {
+        let path = folder.join(LAST_SYNC);
+        for _ in 0..READ_ATTEMPTS {
+            let Some(bytes) = files::read(&path)? else { return Ok(Self::Missing) };
+            if let Some((progress, second_line)) = Progress::decode(&bytes) {
+                let is_original =
+                    second_line.is_empty() || second_line == creation_line(&path).as_bytes();
+                return Ok(if is_original {
+                    Self::Original(progress)
+                } else {
+                    Self::Copied(progress)
+                });
+            }
+        }
+        Ok(Self::Damaged)
+    }
+
+    /// How far the journal has to reach. Returns `None` if the folder may never have had one.
+    pub(super) fn progress(self) -> Option<Progress> {
+        match self {
+            Self::Missing => None,
+            Self::Damaged => Some(Progress::default()),
+            Self::Copied(progress) | Self::Original(progress) => Some(progress),
+        }
+    }
+}
+
+/// The time is 0 on a file system that doesn't record it.
+fn creation_line(path: &Path) -> String {
+    let created = fs::metadata(path).and_then(|metadata| metadata.created()).ok();
+    let time = created.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
+    format!("{:020}\n", time.unwrap_or_default().as_nanos())
+}
 
 /// How far a cluster has gotten. The fields are compared in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,13 +95,6 @@ impl Progress {
         Self { earlier_runs: run.earlier_runs(), events: position.events, actions }
     }
 
-    /// Reads a folder's `last-sync` file. Returns `None` if there isn't one.
-    pub(super) fn last_synced_in(folder: &Path) -> Result<Option<Self>, DataError> {
-        // A power failure may have garbled the file, but it still shows that there was a journal.
-        let bytes = files::read(&folder.join(LAST_SYNC))?;
-        Ok(bytes.map(|bytes| Self::decode(&bytes).unwrap_or_default()))
-    }
-
     /// The numbers are padded, so that a new line always covers the old one exactly.
     fn encode(self) -> String {
         let Self { earlier_runs, events, actions } = self;
@@ -56,13 +102,15 @@ impl Progress {
         format!("{numbers} {}\n", Digest::of(numbers.as_bytes()))
     }
 
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut numbers = str::from_utf8(bytes).ok()?.split(' ').map(str::parse::<u64>);
-        let mut next = || numbers.next()?.ok();
+    /// Also returns what follows the first line.
+    fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        let mut words = bytes.split(|byte| *byte == b' ');
+        let mut next = || str::from_utf8(words.next()?).ok()?.parse().ok();
         let progress = Self { earlier_runs: next()?, events: next()?, actions: next()? };
 
         // Encoding it again verifies the checksum.
-        (progress.encode().as_bytes() == bytes).then_some(progress)
+        let rest = bytes.strip_prefix(progress.encode().as_bytes())?;
+        (rest.len() <= RESTORING_LINE.len()).then_some((progress, rest))
     }
 }
 
@@ -75,12 +123,27 @@ pub(super) struct LastSync {
     open: Option<(OpenFile, FileStamp)>,
     /// When the last attempt to raise the file failed, if it did.
     failed_at: Option<Instant>,
+    /// The [`creation_line`] of the open file.
+    creation_line: String,
+    /// Whether the journal may be a backup, and hasn't been synced since it was found.
+    pub(super) is_restored: bool,
 }
 
 impl LastSync {
-    /// `recorded` is the result of [`Progress::last_synced_in`].
-    pub(super) fn new(folder: &Path, recorded: Option<Progress>) -> Self {
-        Self { path: folder.join(LAST_SYNC), recorded, open: None, failed_at: None }
+    pub(super) fn new(folder: &Path, found: FoundLastSync, has_journal: bool) -> Self {
+        Self {
+            path: folder.join(LAST_SYNC),
+            recorded: found.progress(),
+            open: None,
+            failed_at: None,
+            creation_line: String::new(),
+            is_restored: has_journal && !matches!(found, FoundLastSync::Original(_)),
+        }
+    }
+
+    /// `creation_line` is empty for a file that has yet to be created.
+    fn contents(&self, progress: Progress, creation_line: &str) -> String {
+        progress.encode() + if self.is_restored { RESTORING_LINE } else { creation_line }
     }
 
     /// Records that the journal is on disk up to `progress`. The data is safe even if this fails,
@@ -105,16 +168,16 @@ impl LastSync {
 
     fn try_raise_to(&mut self, progress: Progress) -> Result<(), DataError> {
         let previous = self.recorded.replace(progress);
-        let line = progress.encode();
 
         if !self.is_open_file_in_place() {
-            self.reopen(&line)?;
+            self.reopen(progress)?;
         } else if previous == Some(progress) {
             return Ok(());
         }
 
+        let contents = self.contents(progress, &self.creation_line);
         let Some((file, _)) = &mut self.open else { return Ok(()) };
-        file.overwrite(line.as_bytes()).map_err(DataError::unwritable(&self.path))
+        file.overwrite(contents.as_bytes()).map_err(DataError::unwritable(&self.path))
     }
 
     /// Whether the file is open, and no one has removed or replaced it since.
@@ -123,15 +186,16 @@ impl LastSync {
         FileStamp::at(&self.path).is_ok_and(|found| found.is_some_and(|it| it.matches(*stamp)))
     }
 
-    /// Opens the file, after creating it with `line` unless there's already a valid one. Reusing
+    /// Opens the file, after creating it unless there's already a valid one. Reusing
     /// the file needs no free space, but it mustn't be a link to something else.
-    fn reopen(&mut self, line: &str) -> Result<(), DataError> {
+    fn reopen(&mut self, progress: Progress) -> Result<(), DataError> {
         self.open = None;
         let is_valid = files::read(&self.path)
             .is_ok_and(|bytes| bytes.is_some_and(|bytes| Progress::decode(&bytes).is_some()));
         if !is_valid || self.path.is_symlink() {
-            files::write_atomically(&self.path, line.as_bytes())?;
+            files::write_atomically(&self.path, self.contents(progress, "").as_bytes())?;
         }
+        self.creation_line = creation_line(&self.path);
 
         let open = || -> io::Result<_> {
             let file = OpenFile::for_overwriting(&self.path)?;
@@ -150,7 +214,7 @@ impl LastSync {
         }
 
         self.open = None;
-        files::write_atomically(&self.path, progress.encode().as_bytes())?;
+        files::write_atomically(&self.path, self.contents(progress, "").as_bytes())?;
         self.recorded = Some(progress);
         Ok(())
     }

@@ -13,7 +13,8 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Key, Lifetime, Revision, Store, Stored, Ttl, TtlClock, Value};
 use serde::{Deserialize, Serialize};
 
-use crate::api::dump::chunks;
+/// A record of keys ends once it has at least this size.
+const RECORD_BYTES: usize = 16_000;
 
 #[derive(Serialize, Deserialize)]
 struct Line<K, V> {
@@ -57,7 +58,22 @@ pub(super) fn write(text: &mut String, key: &Key, stored: Option<&Stored>) {
 
 /// Lists all of a store's keys, in chunks that are small enough for one record each.
 pub(super) fn write_all(store: Store) -> impl Iterator<Item = String> {
-    chunks(store, |text, key, stored| write(text, key, Some(stored)))
+    let mut next_key = String::new();
+    std::iter::from_fn(move || {
+        let mut lines = String::new();
+        let mut last_key = None;
+        for (key, stored) in store.stored_from(&next_key) {
+            write(&mut lines, key, Some(stored));
+            last_key = Some(key);
+            if lines.len() >= RECORD_BYTES {
+                break;
+            }
+        }
+
+        // Appending a null character gives the smallest key that sorts after the last one.
+        next_key = format!("{}\0", last_key?);
+        Some(lines)
+    })
 }
 
 /// Reads just the key at the start of a line, so the rest of it may be damaged.

@@ -40,7 +40,7 @@ use journal_file::JournalFile;
 use kvorum_playground::SavedRun;
 use kvorum_server_protocol::RunChange;
 use kvorum_sim::program::ENGINE_STACK_BYTES;
-use last_sync::{LastSync, Progress};
+use last_sync::{FoundLastSync, LastSync, Progress};
 use lock::FolderLock;
 use serde::{Deserialize, Serialize};
 use writer::JournalWriter;
@@ -110,15 +110,15 @@ impl DataFolder {
         let journal_target = files::follow_link(&journal_path)?;
         let stamp = FileStamp::at(&journal_path)
             .map_err(|error| DataError::Unreadable(journal_path.clone(), error))?;
-        let last_synced = Progress::last_synced_in(path)?;
-        let mut stored_journal = read_journal(&journal_path, last_synced)?;
+        let found = FoundLastSync::in_folder(path)?;
+        let mut stored_journal = read_journal(&journal_path, found)?;
         let class_json = read_class_json(&path.join(CLASS))?;
 
         let target_folder = journal_target.parent().unwrap_or(path);
         files::check_replaceable(&journal_target).map_err(DataError::unwritable(target_folder))?;
 
         let journal_file = JournalFile::new(lock, stamp, stored_journal.as_mut());
-        let last_sync = LastSync::new(path, last_synced);
+        let last_sync = LastSync::new(path, found, stored_journal.is_some());
         let mut journal = JournalWriter::new(journal_file, last_sync, stored_journal);
 
         // Start even if this fails, because a full disk can still serve reads. Each sync retries.
@@ -141,13 +141,16 @@ impl DataFolder {
     /// anything, so it's safe to call while a server is using the folder.
     pub fn read(path: &Path) -> Result<Option<SavedRun>, DataError> {
         // The journal is read second, because a running server's journal keeps growing.
-        let read_after = |last_synced| read_journal(&path.join(JOURNAL), last_synced);
-        let last_synced = Progress::last_synced_in(path)?;
-        let mut result = read_after(last_synced);
+        let read_both = || match FoundLastSync::in_folder(path)? {
+            // The result may replace a backup, so it has to be known to be complete.
+            FoundLastSync::Damaged => Err(DataError::DamagedLastSync(path.join(JOURNAL))),
+            found => read_journal(&path.join(JOURNAL), found),
+        };
+        let mut result = read_both();
 
         // The server may also have started over between the two reads.
         if matches!(result, Err(DataError::Incomplete(_))) {
-            result = read_after(Progress::last_synced_in(path)?);
+            result = read_both();
         }
         Ok(result?.map(|journal| journal.run))
     }
@@ -155,6 +158,12 @@ impl DataFolder {
     /// The run that's on disk, if there is one. It doesn't include any queued changes.
     pub fn run(&self) -> Option<&SavedRun> {
         self.journal.synced_run()
+    }
+
+    /// Whether the folder may be a backup of a store that has gone on to give out more revisions.
+    /// This stays true, even across a crash, until a sync succeeds.
+    pub(crate) fn is_restored(&self) -> bool {
+        self.journal.is_restored()
     }
 
     /// The last component of the folder's path, or the whole path if it has none (such as `/`).
@@ -236,7 +245,9 @@ impl DataFolder {
             return Err(error);
         }
 
-        self.sync_failure = None;
+        if self.sync_failure.take().is_some() {
+            log!("Writes to {} work again.", self.path.display());
+        }
         Ok(())
     }
 
@@ -324,9 +335,10 @@ fn read_journal_bytes(
     Ok(bytes)
 }
 
-/// Reads a journal, checks that it reaches `last_synced`, and verifies it by replaying its last
+/// Reads a journal, checks that it reaches the last sync, and verifies it by replaying its last
 /// run. Returns `None` if the folder has never had one.
-fn read_journal(path: &Path, last_synced: Option<Progress>) -> Result<Option<Journal>, DataError> {
+fn read_journal(path: &Path, found: FoundLastSync) -> Result<Option<Journal>, DataError> {
+    let last_synced = found.progress();
     let Some(bytes) = read_journal_bytes(path, last_synced)? else { return Ok(None) };
 
     // Replaying a user's program can take more stack than the main thread has.
@@ -345,6 +357,14 @@ fn read_journal(path: &Path, last_synced: Option<Progress>) -> Result<Option<Jou
     // If the thread panicked, the replay didn't reproduce the stored cluster either.
     let result = reader.join().unwrap_or(Err(JournalError::Differs));
     let journal = result.map_err(|error| error.in_file(path))?;
+
+    if found == FoundLastSync::Damaged {
+        // A power failure might garble one of the files, but it's unlikely to explain both.
+        if !journal.torn_tail.is_empty() {
+            return Err(DataError::DamagedLastSync(path.to_path_buf()));
+        }
+        log!("{}", error::describe_damaged_last_sync(path));
+    }
 
     if !journal.torn_tail.is_empty() {
         let (file, bytes) = (path.display(), journal.torn_tail.len());

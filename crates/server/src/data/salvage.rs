@@ -14,8 +14,9 @@ use kvorum_server_protocol::Position;
 use kvorum_sim::cluster::Action;
 
 use super::after_gap::{KeysAfterGap, TimedWrite};
+use super::error::describe_damaged_last_sync;
 use super::keys::{BaseKeys, Entries, changes_heading};
-use super::last_sync::Progress;
+use super::last_sync::{FoundLastSync, Progress};
 use super::record::{self, Label, RunState};
 use super::{DataError, JOURNAL, journal, line, read_journal_bytes};
 
@@ -43,9 +44,15 @@ impl Salvage {
     /// Reads what's intact in a folder's journal, without changing any files. Returns `None` if the
     /// folder has never had a journal.
     pub fn read(folder: &Path) -> Result<Option<Self>, DataError> {
-        let last_synced = Progress::last_synced_in(folder)?;
-        let bytes = read_journal_bytes(&folder.join(JOURNAL), last_synced)?;
-        Ok(bytes.map(|bytes| Self::from_journal(&bytes, last_synced)))
+        let found = FoundLastSync::in_folder(folder)?;
+        let journal = folder.join(JOURNAL);
+        let Some(bytes) = read_journal_bytes(&journal, found.progress())? else { return Ok(None) };
+
+        let mut salvage = Self::from_journal(&bytes, found.progress());
+        if found == FoundLastSync::Damaged {
+            salvage.warnings.push(describe_damaged_last_sync(&journal));
+        }
+        Ok(Some(salvage))
     }
 
     /// Collects a journal's intact records, with a warning for each part that has to be skipped.

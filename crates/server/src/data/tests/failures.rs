@@ -126,7 +126,7 @@ fn write_amid_faults(folder: &Path, disk: &FaultyDisk, rng: &mut Rng) -> Vec<Key
 
 /// Reads the record of the last sync from a copy, because the folder's own disk may be failing.
 fn last_synced(folder: &Path) -> Option<Progress> {
-    Progress::last_synced_in(copy_of(folder).path()).unwrap()
+    FoundLastSync::in_folder(copy_of(folder).path()).unwrap().progress()
 }
 
 fn assert_contains(journal: Option<&[u8]>, keys: &[Key]) {
