@@ -84,6 +84,8 @@ impl Gateway {
                 });
             }
             Route::Repair => return Some(repair::repair(playground)),
+            // Only a store's server does this, because it takes the real time.
+            Route::SkipRevisions => return Some(CurlAnswer::cannot_skip_revisions()),
             // A listing of a past state would silently omit the later writes.
             Route::List(_) if playground.is_past() => {
                 return Some(CurlAnswer::unavailable(Problem::ShowsPast.to_string()));

@@ -34,9 +34,9 @@ pub use checks::expect::{
 };
 pub use checks::wait::{PendingWait, WaitTarget, WaitTimeout};
 pub use http::{
-    ClusterStatus, Curl, CurlAnswer, KeyHold, ListedEntry, Listing, NodeStatus, RealClient,
-    RequestState, Route, Watch, WatchTarget, action_of, http_answer, parameter_text, parse_form,
-    served_store, to_ttl,
+    ClusterStatus, Curl, CurlAnswer, KeyHold, ListedEntry, Listing, ListingCursor, ListingPart,
+    NodeStatus, RealClient, RequestState, Route, Watch, WatchTarget, WatchedPrefix, action_of,
+    http_answer, parameter_text, parse_form, served_store, to_ttl,
 };
 pub use run::answers::Answers;
 pub use run::interpreter::{Interpreter, Step};

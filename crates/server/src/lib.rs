@@ -40,6 +40,7 @@ pub use kvorum_server_protocol::MAX_MODULE_NODES;
 
 pub use crate::data::{DataError, DataFolder, Salvage};
 pub use crate::http::listeners::{Listeners, Serving, StoreListener, bind};
+pub use crate::live_run::load_into_folder;
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;
 pub use crate::routes::{Audience, ClassOptions, serve};

@@ -6,8 +6,8 @@ use kvorum_raft::store::{Key, Revision, Store, Stored, Ttl};
 use kvorum_sim::cluster::{Cluster, Machine};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::CurlAnswer;
 use super::response::to_json;
+use super::{CurlAnswer, WatchedPrefix};
 
 /// A request to list the store's keys, sorted by their bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,7 +29,9 @@ pub enum Listing {
 }
 
 /// The server's `usize` has 64 bits, but that of the app, which receives the request, has only 32.
-fn deserialize_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+pub(super) fn deserialize_count<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<usize, D::Error> {
     u64::deserialize(deserializer).map(|count| usize::try_from(count).unwrap_or(usize::MAX))
 }
 
@@ -67,11 +69,23 @@ impl<'a> ListedEntry<'a> {
     }
 }
 
+/// A piece of a listing's text. The last piece ends with a newline.
+pub struct ListingPart {
+    pub text: String,
+    /// `None` if this is the last part.
+    pub next: Option<ListingCursor>,
+}
+
+/// Where a [`ListingPart`] starts.
+pub struct ListingCursor {
+    last_key: String,
+    listed_count: usize,
+}
+
 impl Listing {
     /// Lists every key that starts with `prefix`, with its value and revision.
     pub fn entries_under(prefix: &str) -> Self {
-        let prefix = prefix.to_string();
-        Self::Keys { prefix, after: String::new(), offset: 0, limit: usize::MAX, with_values: true }
+        WatchedPrefix { text: prefix.to_string(), limit: usize::MAX }.listing()
     }
 
     /// Builds the response from the [`served_store`] of a cluster that runs the built-in Raft.
@@ -83,12 +97,7 @@ impl Listing {
     }
 
     pub fn of_store(&self, store: &Store) -> CurlAnswer {
-        // No earlier key can be in the response, so don't scan from the start of the store.
-        let first_key = match self {
-            Self::Keys { prefix, after, .. } => prefix.max(after),
-            Self::Dump => "",
-        };
-        self.of(store.revision(), store.stored_from(first_key).map(ListedEntry::of))
+        CurlAnswer::listed(self.part_of_store(store, None, usize::MAX).text)
     }
 
     /// Builds the response from the entries of a store that's at `revision`. They must be sorted by
@@ -98,28 +107,95 @@ impl Listing {
         revision: Revision,
         entries: impl Iterator<Item = ListedEntry<'a>>,
     ) -> CurlAnswer {
-        let Self::Keys { prefix, after, offset, limit, with_values } = self else {
-            let mut lines: String = entries.map(ListedEntry::to_dump_line).collect();
-            // The server adds the final newline, as it does for every response.
-            lines.pop();
-            return CurlAnswer::ok(lines);
+        CurlAnswer::listed(self.part_of(revision, entries, None, usize::MAX).text)
+    }
+
+    /// Formats the part of the response that starts at `cursor`, or else the first one. It ends
+    /// with the entry that takes it to `min_bytes`.
+    pub fn part_of_store(
+        &self,
+        store: &Store,
+        cursor: Option<&ListingCursor>,
+        min_bytes: usize,
+    ) -> ListingPart {
+        // No earlier key can be in the part, so don't scan from the start of the store.
+        let first_key = match (cursor, self) {
+            (Some(cursor), _) => &cursor.last_key,
+            (None, Self::Keys { prefix, after, .. }) => prefix.max(after),
+            (None, Self::Dump) => "",
+        };
+        let entries = store.stored_from(first_key).map(ListedEntry::of);
+        self.part_of(store.revision(), entries, cursor, min_bytes)
+    }
+
+    fn part_of<'a>(
+        &self,
+        revision: Revision,
+        entries: impl Iterator<Item = ListedEntry<'a>>,
+        cursor: Option<&ListingCursor>,
+        min_bytes: usize,
+    ) -> ListingPart {
+        let (prefix, after, offset, limit) = match self {
+            Self::Keys { prefix, after, offset, limit, .. } => {
+                (prefix.as_str(), after.as_str(), *offset, *limit)
+            }
+            Self::Dump => ("", "", 0, usize::MAX),
+        };
+        let (mut text, after, offset, mut listed_count) = match cursor {
+            Some(cursor) => (String::new(), cursor.last_key.as_str(), 0, cursor.listed_count),
+            None => (self.opening(revision), after, offset, 0),
         };
 
         let mut entries = entries
-            .skip_while(|entry| entry.key < prefix.as_str() || entry.key <= after.as_str())
+            .skip_while(|entry| entry.key < prefix || entry.key <= after)
             .take_while(|entry| entry.key.starts_with(prefix))
-            .skip(*offset);
-        let to_item = |entry: ListedEntry<'_>| {
-            if *with_values { entry.to_json_with_revision() } else { to_json(entry.key) }
-        };
-        let items = entries.by_ref().take(*limit).map(to_item).collect::<Vec<_>>().join(",");
-        let more = if entries.next().is_some() { r#","more":true"# } else { "" };
+            .skip(offset);
+        for entry in entries.by_ref().take(limit - listed_count) {
+            if listed_count > 0 && *self != Self::Dump {
+                text.push(',');
+            }
+            text += &self.item(entry);
+            listed_count += 1;
 
-        CurlAnswer::ok(if *with_values {
-            format!(r#"{{"revision":{revision},"entries":[{items}]{more}}}"#)
-        } else {
-            format!(r#"{{"keys":[{items}]{more}}}"#)
-        })
+            if text.len() >= min_bytes {
+                let cursor = ListingCursor { last_key: entry.key.to_string(), listed_count };
+                return ListingPart { text, next: Some(cursor) };
+            }
+        }
+
+        text += match (self, entries.next()) {
+            (Self::Keys { .. }, Some(_)) => "],\"more\":true}\n",
+            (Self::Keys { .. }, None) => "]}\n",
+            (Self::Dump, _) => "",
+        };
+        ListingPart { text, next: None }
+    }
+
+    fn opening(&self, revision: Revision) -> String {
+        match self {
+            Self::Keys { with_values: true, .. } => {
+                format!(r#"{{"revision":{revision},"entries":["#)
+            }
+            Self::Keys { with_values: false, .. } => r#"{"keys":["#.to_string(),
+            Self::Dump => String::new(),
+        }
+    }
+
+    fn item(&self, entry: ListedEntry<'_>) -> String {
+        match self {
+            Self::Keys { with_values: true, .. } => entry.to_json_with_revision(),
+            Self::Keys { with_values: false, .. } => to_json(entry.key),
+            Self::Dump => entry.to_dump_line(),
+        }
+    }
+}
+
+impl CurlAnswer {
+    /// The response whose body is the `text` of all of a listing's parts.
+    pub fn listed(mut text: String) -> Self {
+        // The server adds the final newline, as it does for every response.
+        text.pop();
+        Self::ok(text)
     }
 }
 

@@ -26,9 +26,9 @@ mod watch;
 
 pub use curl::Curl;
 pub(crate) use curl::parse_url;
-pub use listing::{ListedEntry, Listing, served_store};
+pub use listing::{ListedEntry, Listing, ListingCursor, ListingPart, served_store};
 pub use parameters::{parameter_text, parse_form, to_ttl};
 pub use real_client::{KeyHold, RealClient, RequestState};
 pub use response::{ClusterStatus, CurlAnswer, NodeStatus, http_answer};
 pub use route::{Route, action_of};
-pub use watch::{Watch, WatchTarget};
+pub use watch::{Watch, WatchTarget, WatchedPrefix};

@@ -45,7 +45,7 @@ pub fn http_answer(
 
 fn without_revision(operation: &Operation, answer: &Answer) -> CurlAnswer {
     match answer {
-        Answer::Outcome(Outcome::Written | Outcome::Deleted) => CurlAnswer::ok(SUCCESS_BODY.into()),
+        Answer::Outcome(Outcome::Written | Outcome::Deleted) => CurlAnswer::success(),
         Answer::Value(Some(value)) => {
             CurlAnswer::ok(format!(r#"{{"value":{}}}"#, to_json(value.as_str())))
         }
@@ -56,7 +56,7 @@ fn without_revision(operation: &Operation, answer: &Answer) -> CurlAnswer {
             Operation::Change(_)
             | Operation::Write(_)
             | Operation::Read { .. }
-            | Operation::Watch { .. } => CurlAnswer::ok(SUCCESS_BODY.into()),
+            | Operation::Watch { .. } => CurlAnswer::success(),
         },
 
         Answer::Value(None) | Answer::Outcome(Outcome::NotFound) => {
@@ -111,6 +111,18 @@ impl CurlAnswer {
 
     pub(super) fn ok(json: String) -> Self {
         Self::new(200, json)
+    }
+
+    /// The response to a change that has nothing else to report.
+    pub fn success() -> Self {
+        Self::ok(SUCCESS_BODY.into())
+    }
+
+    /// The response to `/skip-revisions` from anything but the built-in store.
+    pub fn cannot_skip_revisions() -> Self {
+        let problem =
+            "/skip-revisions only works with the built-in store, so start Kvorum with --data";
+        Self::new(501, problem.to_string())
     }
 
     /// The response to `/cluster`.

@@ -6,8 +6,7 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, parse_node_name, to_ttl};
-use super::{CurlAnswer, Listing, Watch, WatchTarget, parse_form, txn};
-use crate::spelling::closest_spelling;
+use super::{CurlAnswer, Listing, Watch, WatchTarget, WatchedPrefix, parse_form, txn};
 
 /// A valid HTTP request, after parsing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +21,8 @@ pub enum Route {
     /// Ends all faults and experiments.
     Repair,
     Watch(Watch),
+    /// Makes every later revision higher than any that another store can have given out so far.
+    SkipRevisions,
 }
 
 struct Endpoint {
@@ -69,6 +70,11 @@ static ENDPOINTS: &[Endpoint] = &[
         methods: &["POST"],
         parse: |_, parameters| parameters.allow_only(&[]).map(|()| Route::Repair),
     },
+    Endpoint {
+        path: "skip-revisions",
+        methods: &["POST"],
+        parse: |_, parameters| parameters.allow_only(&[]).map(|()| Route::SkipRevisions),
+    },
 ];
 
 fn find_endpoint(path: &str) -> Option<&'static Endpoint> {
@@ -105,8 +111,8 @@ impl Route {
             "use POST /nodes to add a node, DELETE /nodes/n3 to remove one, or GET /cluster to \
              list them"
                 .to_string()
-        } else if path == "repair" {
-            "/repair requires POST because it changes the cluster".to_string()
+        } else if path == "repair" || path == "skip-revisions" {
+            format!("/{path} requires POST because it changes the cluster")
         } else if path == "txn" {
             "/txn requires POST, with the transaction as JSON in the body".to_string()
         } else if method == "HEAD" {
@@ -141,7 +147,7 @@ impl Route {
         match self {
             Self::Request(operation, _) => operation.needs_revisions(),
             Self::List(Listing::Keys { with_values, .. }) => *with_values,
-            Self::Watch(_) => true,
+            Self::Watch(_) | Self::SkipRevisions => true,
             Self::List(Listing::Dump)
             | Self::AddNode
             | Self::Cluster
@@ -238,11 +244,18 @@ fn parse_txn(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswe
 }
 
 fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
-    parameters.allow_only(&["key", "prefix", "revision", "wait", "client"])?;
+    parameters.allow_only(&["key", "prefix", "limit", "revision", "wait", "client"])?;
 
+    let limit = parameters.whole_number("limit", 1)?;
     let target = match (parameters.optional("key"), parameters.optional("prefix")) {
+        (Some(_), None) if limit.is_some() => {
+            return Err(CurlAnswer::bad_request("`limit` only works with `prefix`".to_string()));
+        }
         (Some(_), None) => WatchTarget::Key(parameters.key()?),
-        (None, Some(prefix)) => WatchTarget::Prefix(prefix.to_string()),
+        (None, Some(text)) => WatchTarget::Prefix(WatchedPrefix {
+            text: text.to_string(),
+            limit: limit.unwrap_or(usize::MAX),
+        }),
         (None, None) | (Some(_), Some(_)) => {
             return Err(CurlAnswer::bad_request("give either `key` or `prefix`".to_string()));
         }
@@ -251,14 +264,7 @@ fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAns
 }
 
 fn parse_keys(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
-    const NAMES: &[&str] = &["prefix", "after", "offset", "limit", "values", "client"];
-
-    // Programs may rely on `/keys` ignoring other parameters, so reject only typos and duplicates.
-    let resembles_valid_name =
-        |name: &str| NAMES.contains(&name) || closest_spelling(name, NAMES).is_some();
-    let relevant: Vec<(String, String)> =
-        parameters.0.iter().filter(|(name, _)| resembles_valid_name(name)).cloned().collect();
-    Parameters(&relevant).allow_only(NAMES)?;
+    parameters.allow_only(&["prefix", "after", "offset", "limit", "values", "client"])?;
 
     Ok(Route::List(Listing::Keys {
         prefix: parameters.optional("prefix").unwrap_or_default().to_string(),

@@ -6,6 +6,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Key, Revision, Store};
 use serde::{Deserialize, Serialize};
 
+use super::listing::deserialize_count;
 use super::response::to_json;
 use super::{CurlAnswer, Listing};
 
@@ -23,8 +24,37 @@ pub struct Watch {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum WatchTarget {
     Key(Key),
-    /// Every key that starts with this text, which may be empty.
-    Prefix(String),
+    Prefix(WatchedPrefix),
+}
+
+/// Every key that starts with `text`, which may be empty.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct WatchedPrefix {
+    pub text: String,
+    /// The most keys that the response lists. A change to a later key still ends the watch.
+    #[serde(deserialize_with = "deserialize_count")]
+    pub limit: usize,
+}
+
+impl std::ops::Deref for WatchedPrefix {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+impl WatchedPrefix {
+    /// The listing that the watch responds with.
+    pub fn listing(&self) -> Listing {
+        Listing::Keys {
+            prefix: self.text.clone(),
+            after: String::new(),
+            offset: 0,
+            limit: self.limit,
+            with_values: true,
+        }
+    }
 }
 
 impl WatchTarget {
@@ -35,7 +65,7 @@ impl WatchTarget {
                 let value = store.get(key).map(|value| value.as_str());
                 CurlAnswer::watched_key(key, value, store.revision_of(key))
             }
-            Self::Prefix(prefix) => Listing::entries_under(prefix).of_store(store),
+            Self::Prefix(prefix) => prefix.listing().of_store(store),
         }
     }
 }

@@ -3,8 +3,8 @@
 //! The handler reads each request, passes its [`Route`] to the cluster, and sends the response.
 
 pub(crate) mod body;
-pub(crate) mod dump;
 mod real_clients;
+mod reply;
 mod request;
 mod watch;
 
@@ -16,19 +16,19 @@ use axum::routing::any;
 use axum::{Extension, Router};
 use kvorum_raft::Index;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{CurlAnswer, Listing, Route};
+use kvorum_script::{Listing, Route};
 
-use self::dump::Dump;
 pub(crate) use self::real_clients::RealClients;
+pub(crate) use self::reply::Reply;
 use self::request::{ParsedRequest, parse_request};
 pub(crate) use self::watch::WatchGate;
 
 // Without a charset, Windows PowerShell 5.1 decodes a response as Latin-1.
 const JSON_CONTENT_TYPE: &str = "application/json; charset=utf-8";
 const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
-pub(crate) const DUMP_CONTENT_TYPE: &str = "application/x-ndjson; charset=utf-8";
+const DUMP_CONTENT_TYPE: &str = "application/x-ndjson; charset=utf-8";
 
-/// [`CurlAnswer::REVISION_HEADER`], in the lowercase that hyper requires.
+/// [`kvorum_script::CurlAnswer::REVISION_HEADER`], in the lowercase that hyper requires.
 const REVISION_HEADER: HeaderName = HeaderName::from_static("kvorum-revision");
 
 pub(crate) fn is_api_path(path: &str) -> bool {
@@ -38,7 +38,7 @@ pub(crate) fn is_api_path(path: &str) -> bool {
 /// The cluster behind the API, which can be simulated or real.
 pub(crate) trait Store: Clone + Send + Sync + 'static {
     /// For a watch, this does the waiting, and the future is dropped if the client disconnects.
-    fn respond(&self, route: Route) -> impl Future<Output = CurlAnswer> + Send;
+    fn respond(&self, route: Route) -> impl Future<Output = Reply> + Send;
 
     /// Sets a simulated client aside for one program, and returns the first log index that its
     /// entries can have. Returns `None` if that client is taken, or the cluster isn't simulated.
@@ -47,18 +47,8 @@ pub(crate) trait Store: Clone + Send + Sync + 'static {
     }
 
     /// Like [`Self::respond`], but sends the request from a client that was reserved.
-    fn respond_as(
-        &self,
-        _client: ClientId,
-        route: Route,
-    ) -> impl Future<Output = CurlAnswer> + Send {
+    fn respond_as(&self, _client: ClientId, route: Route) -> impl Future<Output = Reply> + Send {
         self.respond(route)
-    }
-
-    /// Starts a streaming response to `/dump`. If this returns `None`, the request goes to
-    /// [`Self::respond`] like any other.
-    fn dump(&self) -> impl Future<Output = Option<Dump>> + Send {
-        async { None }
     }
 }
 
@@ -83,17 +73,11 @@ async fn handle_request<S: Store>(
     let path = request.uri().path().trim_matches('/').to_string();
     let ParsedRequest { route, client_name } = match parse_request(&path, request).await {
         Ok(parsed) => parsed,
-        Err(error) => return http_response(&path, error, JSON_CONTENT_TYPE),
+        Err(error) => return http_response(&path, error.into(), JSON_CONTENT_TYPE),
     };
 
-    // A dump can be large, so stream it if the store supports that.
-    if route == Route::List(Listing::Dump) {
-        return match store.dump().await {
-            Some(dump) => dump.into_response(),
-            None => http_response(&path, store.respond(route).await, DUMP_CONTENT_TYPE),
-        };
-    }
-
+    let is_dump = route == Route::List(Listing::Dump);
+    let success_type = if is_dump { DUMP_CONTENT_TYPE } else { JSON_CONTENT_TYPE };
     let is_watch = matches!(route, Route::Watch(_));
     let respond = async {
         match &client_name {
@@ -102,27 +86,25 @@ async fn handle_request<S: Store>(
             None => store.respond(route).await,
         }
     };
-    let response = if is_watch { watch_gate.wait_for(respond).await } else { respond.await };
-    http_response(&path, response, JSON_CONTENT_TYPE)
+    let reply = if is_watch { watch_gate.wait_for(respond).await } else { respond.await };
+    http_response(&path, reply, success_type)
 }
 
 /// Adds the headers to a response. `success_type` is its content type if the request succeeded.
-fn http_response(path: &str, response: CurlAnswer, success_type: &str) -> Response {
-    let CurlAnswer { status, mut body, revision } = response;
+fn http_response(path: &str, reply: Reply, success_type: &'static str) -> Response {
+    let head = reply.head();
+    let status = StatusCode::from_u16(head.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let revision = head.revision;
 
-    // End with a newline so that the shell's prompt appears on its own line after curl's output.
-    if !body.is_empty() {
-        body.push('\n');
-    }
-
-    let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = match status {
-        StatusCode::OK => (status, [(header::CONTENT_TYPE, success_type)], body).into_response(),
-        StatusCode::METHOD_NOT_ALLOWED => {
-            (status, [(header::ALLOW, Route::methods(path).join(", "))], body).into_response()
-        }
-        _ => (status, body).into_response(),
+    let content_type = match status {
+        StatusCode::OK => HeaderValue::from_static(success_type),
+        _ => TEXT_CONTENT_TYPE,
     };
+    let mut response =
+        (status, [(header::CONTENT_TYPE, content_type)], reply.into_body()).into_response();
+    if status == StatusCode::METHOD_NOT_ALLOWED {
+        response = ([(header::ALLOW, Route::methods(path).join(", "))], response).into_response();
+    }
     if let Some(revision) = revision {
         response.headers_mut().insert(REVISION_HEADER, revision.0.into());
     }

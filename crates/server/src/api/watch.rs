@@ -8,6 +8,8 @@ use std::sync::Arc;
 use kvorum_script::CurlAnswer;
 use tokio::sync::{Semaphore, watch};
 
+use super::Reply;
+
 /// Admits the watches on all of a server's addresses.
 #[derive(Clone)]
 pub(crate) struct WatchGate(Arc<Shared>);
@@ -26,19 +28,20 @@ impl WatchGate {
 
     /// Waits for a watch's response if there's a place for it. If the client disconnects, this
     /// future is dropped, which frees the place.
-    pub(super) async fn wait_for(&self, response: impl Future<Output = CurlAnswer>) -> CurlAnswer {
+    pub(super) async fn wait_for(&self, response: impl Future<Output = Reply>) -> Reply {
         let Shared { limit, places, stopping } = &*self.0;
         let Ok(_place) = places.try_acquire() else {
             return CurlAnswer::unavailable(format!(
                 "the server has reached its limit of {limit} watches; try again later"
-            ));
+            ))
+            .into();
         };
 
         let mut stopping = stopping.clone();
         tokio::select! {
             response = response => response,
             _ = stopping.changed() => {
-                CurlAnswer::unavailable("the server is shutting down".to_string())
+                CurlAnswer::unavailable("the server is shutting down".to_string()).into()
             }
         }
     }

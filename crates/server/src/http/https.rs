@@ -12,6 +12,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 
+use super::socket::MAX_UNSENT_BYTES;
 use super::{HttpServer, Socket};
 
 /// The first byte that every TLS client sends. No HTTP request starts with it.
@@ -49,7 +50,8 @@ impl HttpServer {
             return self.serve_connection(socket, read_limit, peer).await;
         }
 
-        if let Some(stream) = self.before_handshake_timeout(acceptor.accept(socket)).await {
+        if let Some(mut stream) = self.before_handshake_timeout(acceptor.accept(socket)).await {
+            stream.get_mut().1.set_buffer_limit(Some(MAX_UNSENT_BYTES));
             self.serve_connection(stream, read_limit, peer).await;
         }
     }

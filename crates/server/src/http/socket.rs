@@ -1,6 +1,6 @@
 //! A client's TCP connection, which gives up if the client sends too much or stops reading.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -16,6 +16,10 @@ use crate::http::open_files::Permit;
 const LINGER_PAUSE: Duration = Duration::from_secs(2);
 const MAX_LINGER_TIME: Duration = Duration::from_secs(30);
 const LINGER_BUFFER_BYTES: usize = 16_384;
+
+/// Roughly how much of a response each layer below HTTP may hold for a client that isn't reading.
+#[cfg(feature = "https")]
+pub(super) const MAX_UNSENT_BYTES: usize = 16_384;
 
 pub(crate) struct Socket {
     stream: TcpStream,
@@ -34,6 +38,22 @@ impl Socket {
     pub(super) fn new(stream: TcpStream, permit: Permit, write_timeout: Duration) -> Self {
         let read_limit = ReadLimit::unlimited();
         Self { stream, read_limit, write_timeout, write_timer: None, _permit: permit }
+    }
+
+    /// Fails a write that has been waiting for too long.
+    fn time_write(
+        &mut self,
+        context: &mut Context<'_>,
+        progress: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        if progress.is_ready() {
+            self.write_timer = None;
+            return progress;
+        }
+
+        let timer = self.write_timer.get_or_insert_with(|| Box::pin(sleep(self.write_timeout)));
+        ready!(timer.as_mut().poll(context));
+        Poll::Ready(Err(ErrorKind::TimedOut.into()))
     }
 
     /// Waits for the client's next byte, and returns it without consuming it.
@@ -85,15 +105,22 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        if let Poll::Ready(result) = Pin::new(&mut self.stream).poll_write(context, bytes) {
-            self.write_timer = None;
-            return Poll::Ready(result);
-        }
+        let progress = Pin::new(&mut self.stream).poll_write(context, bytes);
+        self.time_write(context, progress)
+    }
 
-        let write_timeout = self.write_timeout;
-        let timer = self.write_timer.get_or_insert_with(|| Box::pin(sleep(write_timeout)));
-        ready!(timer.as_mut().poll(context));
-        Poll::Ready(Err(ErrorKind::TimedOut.into()))
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let progress = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
+        self.time_write(context, progress)
+    }
+
+    /// Otherwise hyper would copy each response's body, even one that many clients share.
+    fn is_write_vectored(&self) -> bool {
+        true
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

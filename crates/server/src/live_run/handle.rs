@@ -13,8 +13,7 @@ use kvorum_server_protocol::{FromPage, FromServer, LIMITS, LiveRequest, StoreLoc
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
-use crate::api::Store;
-use crate::api::dump::Dump;
+use crate::api::{Reply, Store};
 use crate::class::Class;
 use crate::class::broadcast::Broadcast;
 
@@ -54,10 +53,8 @@ pub(super) enum Message {
         request: LiveRequest,
         /// `None` if the request came from an HTTP client.
         participant: Option<ParticipantId>,
-        requester: oneshot::Sender<CurlAnswer>,
+        requester: oneshot::Sender<Reply>,
     },
-    /// A request for a streaming dump of the store.
-    Dump(oneshot::Sender<Option<Dump>>),
     /// See [`Store::reserve_client`].
     ReserveClient(ClientId, oneshot::Sender<Option<Index>>),
     FromPage {
@@ -97,7 +94,7 @@ impl Drop for JoinOnDrop {
 }
 
 impl Store for Handle {
-    async fn respond(&self, route: Route) -> CurlAnswer {
+    async fn respond(&self, route: Route) -> Reply {
         self.submit(LiveRequest::http(route), None).await
     }
 
@@ -107,19 +104,8 @@ impl Store for Handle {
         timeout(LIMITS.request_timeout, receiver).await.ok()?.ok()?
     }
 
-    async fn respond_as(&self, client: ClientId, route: Route) -> CurlAnswer {
+    async fn respond_as(&self, client: ClientId, route: Route) -> Reply {
         self.submit(LiveRequest { client: Some(client), ..LiveRequest::http(route) }, None).await
-    }
-
-    /// Asks the live run for a streaming dump. Returns `None` if it can't provide one in time.
-    async fn dump(&self) -> Option<Dump> {
-        let (sender, receiver) = oneshot::channel();
-        self.send(Message::Dump(sender));
-
-        match timeout(LIMITS.request_timeout, receiver).await {
-            Ok(Ok(dump)) => dump,
-            Ok(Err(_)) | Err(_) => None,
-        }
     }
 }
 
@@ -130,7 +116,7 @@ impl Handle {
         &self,
         request: LiveRequest,
         participant: Option<ParticipantId>,
-    ) -> CurlAnswer {
+    ) -> Reply {
         let mut time_limit = LIMITS.request_timeout;
         if let Route::Watch(watch) = &request.route {
             time_limit += Duration::from_micros(watch.wait.as_micros());
@@ -142,7 +128,7 @@ impl Handle {
         match timeout(time_limit, response).await {
             Ok(Ok(response)) => response,
             Ok(Err(_closed)) => {
-                CurlAnswer::unavailable("the cluster is no longer running".to_string())
+                CurlAnswer::unavailable("the cluster is no longer running".to_string()).into()
             }
             Err(_timed_out) => {
                 let seconds = time_limit.as_secs();
@@ -150,6 +136,7 @@ impl Handle {
                     "no response within {seconds} seconds, so a write may or may not have \
                      happened"
                 ))
+                .into()
             }
         }
     }

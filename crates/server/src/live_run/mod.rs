@@ -36,7 +36,7 @@ use monitor::Monitor;
 use store::StoreRun;
 use tokio::sync::{oneshot, watch};
 
-use crate::api::dump::Dump;
+use crate::api::Reply;
 use crate::class::Class;
 use crate::class::broadcast::Broadcast;
 use crate::data::DataFolder;
@@ -44,6 +44,7 @@ use crate::site::lab::ServedLab;
 use crate::token::Token;
 
 pub(crate) use handle::{Handle, Outgoing, PageId, ParticipantId, ToPage};
+pub use store::load_into_folder;
 
 pub(crate) const TOO_LARGE: &str = "The cluster is larger than 256 MB, which is the most that the \
     app can open. Remove any nodes that are down or lagging behind.";
@@ -56,7 +57,7 @@ const TICK_INTERVAL: Duration = Duration::from_millis(20);
 const MAX_BATCH_SIZE: usize = 256;
 
 /// The channel on which a client is waiting for its response.
-type Requester = oneshot::Sender<CurlAnswer>;
+type Requester = oneshot::Sender<Reply>;
 
 /// The interface that the live run's thread uses to drive either demo mode or store mode.
 trait LiveRun {
@@ -80,12 +81,6 @@ trait LiveRun {
         if let Some((request, requester)) = self.monitor().take_due_expiry() {
             self.submit(request, requester);
         }
-    }
-
-    /// Starts a streaming dump of the store. If this returns `None`, the dump has to be requested
-    /// through [`Self::submit`] instead.
-    fn dump(&mut self) -> Option<Dump> {
-        None
     }
 
     /// Handles a message from a tab.
@@ -205,10 +200,6 @@ fn handle_message(run: &mut impl LiveRun, message: Message) {
                 action(classroom.class_mut());
             }
         }
-        Message::Dump(requester) => {
-            // The requester may have stopped waiting.
-            let _ = requester.send(run.dump());
-        }
         Message::ReserveClient(client, requester) => {
             let is_reserved =
                 run.classroom().is_none_or(|classroom| classroom.reserve_client(client));
@@ -220,9 +211,9 @@ fn handle_message(run: &mut impl LiveRun, message: Message) {
     }
 }
 
-fn reply(requester: Requester, response: CurlAnswer) {
+fn reply(requester: Requester, response: impl Into<Reply>) {
     // The requester may have stopped waiting.
-    let _ = requester.send(response);
+    let _ = requester.send(response.into());
 }
 
 /// Rejects a request with status 503.

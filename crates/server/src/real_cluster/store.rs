@@ -10,7 +10,7 @@ use kvorum_sim::cluster::Operation;
 use kvorum_trace::cluster::members;
 use tokio::sync::Semaphore;
 
-use crate::api::Store;
+use crate::api::{Reply, Store};
 use crate::http::open_files::OPEN_FILES;
 
 #[derive(Clone)]
@@ -57,6 +57,7 @@ impl RealStore {
             Route::Repair => {
                 CurlAnswer::new(501, "/repair only works with the built-in cluster".to_string())
             }
+            Route::SkipRevisions => CurlAnswer::cannot_skip_revisions(),
             Route::Health => match self.cluster.check_health().await {
                 Ok(()) => CurlAnswer::healthy(None),
                 Err(unhealthy) => unhealthy,
@@ -66,20 +67,21 @@ impl RealStore {
 }
 
 impl Store for RealStore {
-    async fn respond(&self, route: Route) -> CurlAnswer {
+    async fn respond(&self, route: Route) -> Reply {
         // Watchers have their own limit, and a watch should end if its client disconnects.
         if matches!(route, Route::Watch(_)) {
             let Ok(_permit) = self.watch_permits.try_acquire() else {
                 let limit = max_watches();
                 return CurlAnswer::unavailable(format!(
                     "the server has reached its limit of {limit} watches; try again later"
-                ));
+                ))
+                .into();
             };
-            return self.clone().execute(route).await;
+            return self.clone().execute(route).await.into();
         }
 
         let Ok(permit) = Arc::clone(&self.request_permits).try_acquire_owned() else {
-            return CurlAnswer::busy(LIMITS.waiting);
+            return CurlAnswer::busy(LIMITS.waiting).into();
         };
         // This future is dropped if the client disconnects. A separate task keeps running, so an
         // operation such as adding a node is never left half finished.
@@ -88,7 +90,7 @@ impl Store for RealStore {
             let _permit = permit;
             execution.await
         });
-        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()))
+        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string())).into()
     }
 }
 

@@ -194,7 +194,7 @@ impl Participant {
         let live_run = self.live_run.clone();
         tokio::spawn(async move {
             let CurlAnswer { status, body, .. } = match request {
-                Ok(request) => live_run.submit(request.into(), Some(id)).await,
+                Ok(request) => live_run.submit(request.into(), Some(id)).await.into_answer(),
                 Err(error @ ClientRequestError::NamesClient) => {
                     CurlAnswer::new(403, error.to_string())
                 }

@@ -19,7 +19,7 @@ pub(super) enum Progress {
 pub(super) fn target_label(target: &WatchTarget) -> String {
     match target {
         WatchTarget::Key(key) => key.as_str().to_string(),
-        WatchTarget::Prefix(prefix) => prefix_label(prefix),
+        WatchTarget::Prefix(prefix) => prefix_label(&prefix.text),
     }
 }
 
@@ -37,7 +37,8 @@ pub(super) fn request_label(route: &Route) -> String {
         | Route::AddNode
         | Route::Cluster
         | Route::Health
-        | Route::Repair => String::new(),
+        | Route::Repair
+        | Route::SkipRevisions => String::new(),
     };
     shortened(label, MAX_LABEL_CHARS)
 }

@@ -20,14 +20,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use kvorum_raft::store::{ClientId, Key, Revision};
-use kvorum_script::{CurlAnswer, RealClient, Route, Watch, WatchTarget};
+use kvorum_script::{RealClient, Route, Watch, WatchTarget};
 use kvorum_sim::cluster::Operation;
 use tokio::sync::{Notify, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
 use self::roster::{RequestId, Roster};
-use super::Store;
+use super::{Reply, Store};
 
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -74,7 +74,7 @@ impl RealClients {
     }
 
     /// Passes a request from the program `name` to the store, and takes note of how it goes.
-    pub(super) async fn respond(&self, store: &impl Store, name: &str, route: Route) -> CurlAnswer {
+    pub(super) async fn respond(&self, store: &impl Store, name: &str, route: Route) -> Reply {
         let Some(id) = self.roster().begin_request(name, &route, Instant::now()) else {
             return store.respond(route).await;
         };
@@ -85,7 +85,7 @@ impl RealClients {
             Some(client) => store.respond_as(client, route.clone()).await,
             None => store.respond(route.clone()).await,
         };
-        self.roster().record_response(id, &route, &response, Instant::now());
+        self.roster().record_response(id, &route, &response.head(), Instant::now());
         response
     }
 
@@ -137,7 +137,7 @@ impl RealClients {
         let target = WatchTarget::Key(key.clone());
         let watch = Watch { target, seen: Some(revision), wait: Operation::MAX_WAIT };
         loop {
-            match store.respond(Route::Watch(watch.clone())).await.revision {
+            match store.respond(Route::Watch(watch.clone())).await.head().revision {
                 Some(current) if current != revision => break,
                 _ => sleep(WATCH_RETRY_DELAY).await,
             }

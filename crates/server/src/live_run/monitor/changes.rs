@@ -105,6 +105,13 @@ impl RecentChanges {
             return true;
         }
 
+        // A revision that this store has skipped is from before a backup was restored.
+        let is_known = seen == self.complete_after
+            || self.changes.binary_search_by_key(&seen, |(revision, _)| *revision).is_ok();
+        if !is_known {
+            return true;
+        }
+
         self.between(seen, current)
             .is_none_or(|mut keys| keys.any(|key| key.as_str().starts_with(prefix)))
     }

@@ -6,12 +6,13 @@
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::Term;
 use kvorum_raft::store::{ClientId, Command, ExpiryTimer, Store, TtlClock};
-use kvorum_script::{CurlAnswer, Route};
+use kvorum_script::Route;
 use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::Operation;
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};
 
+use crate::api::Reply;
 use crate::live_run::Requester;
 
 /// Each attempt may be recorded and synced, so an outage shouldn't cause too many.
@@ -29,7 +30,7 @@ pub(super) struct Expiries {
 
 /// An expiry that isn't known to have been executed.
 enum Attempt {
-    Sent { command: Command, response: Receiver<CurlAnswer> },
+    Sent { command: Command, response: Receiver<Reply> },
     Failed { command: Command, retry_at: Time },
 }
 
@@ -91,7 +92,7 @@ impl Expiries {
 
         self.attempt = match response.try_recv() {
             Err(TryRecvError::Empty) => return,
-            Ok(response) if response.is_success() => None,
+            Ok(response) if response.head().is_success() => None,
             Ok(_) | Err(TryRecvError::Closed) => {
                 Some(Attempt::Failed { command: command.clone(), retry_at })
             }

@@ -55,19 +55,19 @@ impl Watchers {
         let has_news = seen.is_some_and(|seen| match &target {
             WatchTarget::Key(key) => self.shown.revision_of(key) != seen,
             WatchTarget::Prefix(prefix) => {
-                changes.may_have_missed(prefix, seen, self.shown.revision())
+                changes.may_have_missed(&prefix.text, seen, self.shown.revision())
             }
         });
         let wait = Duration::from_micros(wait.as_micros());
         if has_news || wait.is_zero() {
-            return self.responder.send(target, &self.shown, vec![requester]);
+            return self.responder.send(target, &self.shown, requester);
         }
 
         self.watch_count += 1;
         let id = WatchId { deadline: Instant::now() + wait, number: self.watch_count };
         let group = match &target {
             WatchTarget::Key(key) => self.by_key.entry(key.clone()).or_default(),
-            WatchTarget::Prefix(prefix) => self.by_prefix.entry(prefix.clone()).or_default(),
+            WatchTarget::Prefix(prefix) => self.by_prefix.entry(prefix.text.clone()).or_default(),
         };
         group.insert(id, requester);
         self.by_deadline.insert(id, target);
@@ -77,6 +77,9 @@ impl Watchers {
     pub(super) fn advance_to(&mut self, store: Store, changes: &RecentChanges) {
         let previous = replace(&mut self.shown, store);
         let is_same_timeline = replace(&mut self.timeline, changes.timeline()) == self.timeline;
+        if !is_same_timeline || previous.revision() != self.shown.revision() {
+            self.responder.forget();
+        }
         if self.by_deadline.is_empty() {
             return;
         }
@@ -89,11 +92,16 @@ impl Watchers {
 
     fn on_change(&mut self, key: &Key, previous: &Store) {
         // A key that was created and deleted again still has the revision that its watchers know.
-        if self.by_key.contains_key(key) && state_of(key, previous) != state_of(key, &self.shown) {
-            self.wake(WatchTarget::Key(key.clone()));
+        if self.by_key.contains_key(key)
+            && state_of(key, previous) != state_of(key, &self.shown)
+            && let Some(group) = self.by_key.remove(key)
+        {
+            self.wake(group);
         }
-        while let Some(prefix) = self.longest_watched_prefix(key.as_str()) {
-            self.wake(WatchTarget::Prefix(prefix));
+        while let Some(prefix) = self.longest_watched_prefix(key.as_str())
+            && let Some(group) = self.by_prefix.remove(&prefix)
+        {
+            self.wake(group);
         }
     }
 
@@ -115,54 +123,46 @@ impl Watchers {
     /// Compares the two states, for when it isn't known which keys have changed.
     fn check_every_target(&mut self, previous: &Store, is_same_timeline: bool) {
         let shown = &self.shown;
-        let keys = self.by_key.keys().filter(|key| state_of(key, previous) != state_of(key, shown));
+        let keys =
+            self.by_key.extract_if(.., |key, _| state_of(key, previous) != state_of(key, shown));
         // On another timeline, the revision that a prefix's watchers know no longer means anything.
-        let prefixes = self.by_prefix.keys().filter(|prefix| {
+        let prefixes = self.by_prefix.extract_if(.., |prefix, _| {
             !is_same_timeline || !states_under(prefix, previous).eq(states_under(prefix, shown))
         });
 
-        let keys = keys.cloned().map(WatchTarget::Key);
-        let targets: Vec<_> = keys.chain(prefixes.cloned().map(WatchTarget::Prefix)).collect();
-        for target in targets {
-            self.wake(target);
+        let groups = keys.map(|(_, group)| group).chain(prefixes.map(|(_, group)| group));
+        for group in Vec::from_iter(groups) {
+            self.wake(group);
         }
     }
 
-    /// Responds to everyone who's watching `target`.
-    fn wake(&mut self, target: WatchTarget) {
-        let group = self.take_group(&target);
-        for id in group.keys() {
-            self.by_deadline.remove(id);
+    /// Responds to the watches in a group that has just been removed.
+    fn wake(&mut self, group: Group) {
+        for (id, requester) in group {
+            if let Some(target) = self.by_deadline.remove(&id) {
+                self.responder.send(target, &self.shown, requester);
+            }
         }
-        self.responder.send(target, &self.shown, group.into_values().collect());
-    }
-
-    fn take_group(&mut self, target: &WatchTarget) -> Group {
-        let group = match target {
-            WatchTarget::Key(key) => self.by_key.remove(key),
-            WatchTarget::Prefix(prefix) => self.by_prefix.remove(prefix),
-        };
-        group.unwrap_or_default()
     }
 
     /// Responds to the watches whose wait is over, and discards those that nobody is waiting for.
     pub(super) fn end_waits(&mut self) {
         let now = Instant::now();
 
-        let mut ended: BTreeMap<WatchTarget, Vec<Requester>> = BTreeMap::new();
         while let Some(first) = self.by_deadline.first_entry()
             && first.key().deadline <= now
         {
             let (id, target) = first.remove_entry();
             let requester = match &target {
                 WatchTarget::Key(key) => remove_watch(&mut self.by_key, key, id),
-                WatchTarget::Prefix(prefix) => remove_watch(&mut self.by_prefix, prefix, id),
+                WatchTarget::Prefix(prefix) => remove_watch(&mut self.by_prefix, &prefix.text, id),
             };
-            ended.entry(target).or_default().extend(requester);
+            if let Some(requester) = requester {
+                self.responder.send(target, &self.shown, requester);
+            }
         }
-        for (target, requesters) in ended {
-            self.responder.send(target, &self.shown, requesters);
-        }
+        // In an idle store, nothing else would free the responses.
+        self.responder.forget();
 
         if self.next_cleanup.is_none_or(|time| time <= now) {
             self.next_cleanup = Some(now + CLEANUP_INTERVAL);

@@ -244,6 +244,11 @@ impl StoreRun {
             return false;
         }
 
+        // A backup that has just been restored must not continue without skipping its revisions.
+        if self.data.as_ref().is_some_and(DataFolder::is_restored) {
+            return false;
+        }
+
         // If the stored run is full, the write needs the next run's record anyway.
         if self.cluster_on_disk().is_some_and(|stored| is_run_full(stored, write_bytes)) {
             return false;
@@ -373,7 +378,8 @@ impl StoreRun {
             | Route::AddNode
             | Route::Cluster
             | Route::Health
-            | Route::Repair => None,
+            | Route::Repair
+            | Route::SkipRevisions => None,
         }
     }
 

@@ -5,12 +5,13 @@
 //! until they've all finished. If there's a data folder, [`durability`] then syncs the changes to
 //! disk. Only after that does the server respond to clients and update the open tabs (see
 //! [`pages`]) and the watchers (see [`watching`]). During a class, students follow the teacher's
-//! tab, as described in [`presenter`].
+//! tab, as described in [`presenter`]. [`restoring`] brings a backup back.
 
 mod durability;
 mod pages;
 mod presenter;
 mod requests;
+mod restoring;
 #[cfg(test)]
 mod tests;
 mod watching;
@@ -24,11 +25,11 @@ use kvorum_server_protocol::{Feed, FromPage, LiveRequest, Replacement, is_untouc
 use pages::Pages;
 use presenter::Presenter;
 use requests::Requests;
+pub use restoring::load_into_folder;
 
 use super::classroom::{ClassSource, Classroom};
 use super::monitor::Monitor;
 use super::{LiveRun, PageId, Requester, ToPage};
-use crate::api::dump::Dump;
 use crate::data::DataFolder;
 use crate::logging::log;
 use crate::simulation::modules::can_replay;
@@ -93,18 +94,6 @@ impl LiveRun for StoreRun {
         } else {
             self.start_request(request, requester);
         }
-    }
-
-    /// Takes a copy of the store that can be streamed to a client without blocking others. Returns
-    /// `None` if that isn't possible, and the caller then sends an ordinary request instead.
-    fn dump(&mut self) -> Option<Dump> {
-        if self.unplayable.is_some() || self.playground.has_programs() {
-            return None;
-        }
-
-        // Catch up with the open tabs, so that the dump includes any write they've already shown.
-        self.feed.advance_past_tabs(&mut self.playground);
-        self.durable_store().map(Dump::new)
     }
 
     fn on_page_message(&mut self, page: PageId, message: FromPage, to_page: ToPage) {
@@ -175,6 +164,7 @@ impl StoreRun {
             classroom,
             presenter: None,
         };
+        live_run.skip_revisions_if_restored();
         live_run.leave_full_run();
         live_run
     }

@@ -7,13 +7,17 @@ use std::collections::BTreeMap;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::Playground;
-use kvorum_playground::gateway::{Completion, Gateway, has_experiment, repair_advice};
+use kvorum_playground::gateway::{
+    Completion, Gateway, enable_revisions, has_experiment, repair_advice,
+};
+use kvorum_raft::store::Store;
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_script::{CurlAnswer, Route};
 use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::{Hold, Operation};
 
 use super::StoreRun;
+use crate::api::Reply;
 use crate::live_run::{Requester, reply, reply_unavailable};
 use crate::simulation::AWAKE_AFTER_REQUEST;
 
@@ -58,6 +62,11 @@ impl StoreRun {
         if let Route::Watch(watch) = request.route {
             return self.start_watch(watch, requester);
         }
+        if let Route::List(listing) = &request.route
+            && let Some(store) = self.store_to_list(&request.route)
+        {
+            return reply(requester, Reply::listing(listing.clone(), &store));
+        }
 
         // The store's clock stops while it's idle, so a participant's lifetimes are real too.
         if let Route::Request(Operation::Write(command), _) = &mut request.route {
@@ -82,6 +91,10 @@ impl StoreRun {
             );
         }
 
+        if *route == Route::SkipRevisions {
+            let answer = self.skip_revisions();
+            return self.send_or_hold_answer(request.route, requester, answer);
+        }
         if let Some(answer) = self.read_if_run_is_overdue(route) {
             return self.send_or_hold_answer(request.route, requester, answer);
         }
@@ -93,6 +106,21 @@ impl StoreRun {
             self.finish_requests();
             self.commit();
         }
+    }
+
+    /// Takes a copy of the store from which a listing can be streamed without blocking others.
+    /// Returns `None` if that isn't possible.
+    fn store_to_list(&mut self, route: &Route) -> Option<Store> {
+        if self.playground.has_programs() {
+            return None;
+        }
+
+        // Catch up with the open tabs, so that the listing includes any write they've already shown.
+        self.feed.advance_past_tabs(&mut self.playground);
+        if route.reports_revisions() {
+            enable_revisions(&mut self.playground);
+        }
+        self.durable_store()
     }
 
     /// Wakes the cluster up and hands it a request. Requests that need the simulation to run stay

@@ -16,7 +16,7 @@ fn set(live_run: &mut StoreRun, key: usize, value: &str) -> String {
 fn assert_reads_work(live_run: &mut StoreRun) {
     assert_eq!(send_request(live_run, "get", "key=city"), r#"{"value":"Oslo"}"#);
     assert_eq!(send_request(live_run, "keys", "prefix=city"), r#"{"keys":["city"]}"#);
-    assert!(live_run.dump().unwrap().next().unwrap().contains("Oslo"));
+    assert!(dump(live_run).contains("Oslo"));
 }
 
 #[track_caller]

@@ -3,6 +3,7 @@
 mod expiry;
 mod full_disk;
 mod pages;
+mod restoring;
 mod watches;
 
 use std::fs;
@@ -11,8 +12,10 @@ use kvorum_script::{CurlAnswer, Route};
 use tempfile::TempDir;
 use test_support::sweep;
 use tokio::sync::oneshot;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::*;
+use crate::api::Reply;
 use crate::data::faults::FaultyDisk;
 
 const SUCCESS: &str = r#"{"status":"success"}"#;
@@ -21,12 +24,25 @@ fn start(folder: &TempDir) -> StoreRun {
     StoreRun::new(None, Some(DataFolder::open(folder.path()).unwrap()))
 }
 
+struct PendingResponse(oneshot::Receiver<Reply>);
+
+impl PendingResponse {
+    fn try_recv(&mut self) -> Result<CurlAnswer, TryRecvError> {
+        self.0.try_recv().map(Reply::into_answer)
+    }
+}
+
 /// Queues a request. Its response arrives when the batch is finished.
-fn submit(live_run: &mut StoreRun, path: &str, query: &str) -> oneshot::Receiver<CurlAnswer> {
+fn submit(live_run: &mut StoreRun, path: &str, query: &str) -> PendingResponse {
     let (requester, response) = oneshot::channel();
     let route = Route::parse_with_query(&format!("{path}?{query}")).unwrap();
     live_run.submit(LiveRequest::http(route), requester);
-    response
+    PendingResponse(response)
+}
+
+/// Requests a dump, which needs no batch.
+fn dump(live_run: &mut StoreRun) -> String {
+    submit(live_run, "dump", "").try_recv().unwrap().body
 }
 
 /// Sends a request in a batch of its own, and returns the body of the response.
@@ -79,7 +95,7 @@ fn dumps_and_health_checks_do_not_retry_a_failed_write() {
     let journal = || fs::read(folder.path().join("run.journal")).unwrap();
     let mut live_run = start(&folder);
     send_request(&mut live_run, "set", "key=city&value=Oslo");
-    let early = live_run.dump().unwrap();
+    let mut early = submit(&mut live_run, "dump", "");
 
     let (before, disk) = (journal(), FaultyDisk::at(folder.path()));
     disk.leave_free(0);
@@ -88,8 +104,8 @@ fn dumps_and_health_checks_do_not_retry_a_failed_write() {
     // Although the disk works again, nothing is written, and both dumps have the old value.
     disk.repair();
     assert!(send_request(&mut live_run, "health", "").contains("can't be written"));
-    for dump in [early, live_run.dump().unwrap()] {
-        assert_eq!(dump.collect::<String>(), "{\"key\":\"city\",\"value\":\"Oslo\"}\n");
+    for text in [early.try_recv().unwrap().body, dump(&mut live_run)] {
+        assert_eq!(text, r#"{"key":"city","value":"Oslo"}"#);
     }
     assert!(journal() == before);
 
@@ -118,9 +134,9 @@ fn a_large_store_appends_new_runs_even_after_runs_without_writes() {
     send_request(&mut live_run, "delete", "key=k3");
     assert!(live_run.saved_run().earlier_runs() > 3 && journal().starts_with(&before));
 
-    let dump = live_run.dump().unwrap();
+    let keys = dump(&mut live_run);
     drop(live_run);
-    assert!(start(&folder).dump().unwrap().eq(dump));
+    assert!(dump(&mut start(&folder)) == keys);
 }
 
 #[test]
@@ -260,7 +276,7 @@ fn a_server_whose_lock_was_taken_over_serves_nothing_and_overwrites_nothing() {
     for (path, query) in requests {
         assert!(send_request(&mut first, path, query).contains("Restart the server"), "{path}");
     }
-    assert!(first.dump().is_none());
+    assert!(dump(&mut first).contains("Restart the server"));
 
     first.shut_down();
     assert_eq!(send_request(&mut start(&folder), "get", "key=city"), r#"{"value":"Riga"}"#);
@@ -303,9 +319,9 @@ fn a_store_with_many_keys_has_short_runs() {
     assert_eq!((longest_while_small, longest_once_large), (4_000, 300));
 
     // The short runs are all stored.
-    let dump = live_run.dump().unwrap();
+    let keys = dump(&mut live_run);
     drop(live_run);
-    assert!(start(&folder).dump().unwrap().eq(dump));
+    assert!(dump(&mut start(&folder)) == keys);
 }
 
 /// The limit on waiting requests applies only to a demonstration and to a real cluster.

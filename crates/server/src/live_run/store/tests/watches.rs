@@ -6,22 +6,20 @@ use serde_json::{Value, json};
 use super::pages::{ROOMY_QUEUE, START_OVER, Tab, UNDO};
 use super::*;
 
-pub(super) type PendingWatch = oneshot::Receiver<CurlAnswer>;
-
 /// Starts a watch, and checks that it's waiting.
 #[track_caller]
-pub(super) fn start_watch(live_run: &mut StoreRun, query: &str) -> PendingWatch {
+pub(super) fn start_watch(live_run: &mut StoreRun, query: &str) -> PendingResponse {
     let mut watch = submit(live_run, "watch", &format!("{query}&wait=10m"));
     live_run.finish_batch();
     assert_eq!(response_of(&mut watch), None, "{query}");
     watch
 }
 
-pub(super) fn response_of(watch: &mut PendingWatch) -> Option<Value> {
+pub(super) fn response_of(watch: &mut PendingResponse) -> Option<Value> {
     watch.try_recv().ok().map(|response| serde_json::from_str(&response.body).unwrap())
 }
 
-fn responds_at_once(live_run: &mut StoreRun, query: &str) -> bool {
+pub(super) fn responds_at_once(live_run: &mut StoreRun, query: &str) -> bool {
     let mut watch = submit(live_run, "watch", query);
     live_run.finish_batch();
     watch.try_recv().is_ok()
@@ -176,10 +174,23 @@ fn a_long_listing_arrives_whole() {
     let mut live_run = StoreRun::new(None, None);
     let large = "x".repeat(60_000);
     assert_succeeds(&mut live_run, "set", &format!("key=a&value={large}"));
-    let watch = start_watch(&mut live_run, "prefix=");
+    let mut watch = start_watch(&mut live_run, "prefix=");
 
     assert_succeeds(&mut live_run, "set", &format!("key=b&value={large}"));
 
     let listing = send_request(&mut live_run, "keys", "values=true");
-    assert!(watch.blocking_recv().unwrap().body == listing);
+    assert!(watch.try_recv().unwrap().body == listing);
+}
+
+#[test]
+fn a_limit_shortens_the_response_but_not_the_watched_range() {
+    let mut live_run = StoreRun::new(None, None);
+    assert_succeeds(&mut live_run, "set", "key=a&value=1");
+    let mut watches = ["prefix=&limit=1", "prefix="].map(|it| start_watch(&mut live_run, it));
+
+    assert_succeeds(&mut live_run, "set", "key=b&value=2");
+
+    let [limited, whole] = watches.each_mut().map(|watch| response_of(watch).unwrap());
+    assert_eq!(limited["entries"], json!([whole["entries"][0]]));
+    assert_eq!([&limited["more"], &whole["entries"][1]["key"]], [&json!(true), &json!("b")]);
 }

@@ -1,0 +1,253 @@
+//! Responses that cost little memory, however long they are and however many clients get them.
+//!
+//! A long listing is formatted a part at a time from a copy of the store, which shares its data
+//! with the original. It therefore shows a single point in time and doesn't block writes. A
+//! connection holds only the part that it's sending, and the watchers that one change has woken
+//! share their parts, so each is usually formatted once.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::iter;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::task::{Context, Poll, ready};
+
+use axum::body::{Body, Bytes, HttpBody};
+use hyper::body::Frame;
+use kvorum_raft::store::Store;
+use kvorum_script::{CurlAnswer, Listing, ListingCursor, ListingPart};
+use tokio::sync::oneshot;
+
+/// A part ends once it has at least this size. A shorter response is sent in one piece.
+const PART_BYTES: usize = 16_000;
+
+/// A response on its way to a client. Cloning a long one doesn't copy its body.
+#[derive(Clone)]
+pub(crate) enum Reply {
+    Whole(CurlAnswer),
+    Shared(Arc<CurlAnswer>),
+    Listing(LongListing),
+}
+
+impl From<CurlAnswer> for Reply {
+    fn from(answer: CurlAnswer) -> Self {
+        Self::Whole(answer)
+    }
+}
+
+impl Reply {
+    pub(crate) fn listing(listing: Listing, store: &Store) -> Self {
+        let first = listing.part_of_store(store, None, PART_BYTES);
+        if first.next.is_none() {
+            return CurlAnswer::listed(first.text).into();
+        }
+
+        let source = Source { listing, store: store.clone(), parts: Mutex::default() };
+        Self::Listing(LongListing { source: Arc::new(source), number: 0, part: share(first) })
+    }
+
+    /// The response, except for the body of a long listing.
+    pub(crate) fn head(&self) -> Cow<'_, CurlAnswer> {
+        match self {
+            Self::Whole(answer) => Cow::Borrowed(answer),
+            Self::Shared(answer) => Cow::Borrowed(answer),
+            Self::Listing(_) => Cow::Owned(CurlAnswer::listed(String::new())),
+        }
+    }
+
+    /// Puts the whole response in memory, for a client that doesn't use HTTP.
+    pub(crate) fn into_answer(self) -> CurlAnswer {
+        match self {
+            Self::Whole(answer) => answer,
+            Self::Shared(answer) => Arc::unwrap_or_clone(answer),
+            Self::Listing(LongListing { source, .. }) => source.listing.of_store(&source.store),
+        }
+    }
+
+    /// The body ends with a newline, so that the shell's prompt appears on its own line after
+    /// curl's output.
+    pub(super) fn into_body(self) -> Body {
+        match self {
+            Self::Listing(listing) => PacedBody::of(listing.into_chunks()),
+            Self::Shared(answer) if answer.body.len() >= PART_BYTES => {
+                let text = Bytes::from_owner(SharedText(answer, |answer| &answer.body));
+                PacedBody::of([text, Bytes::from_static(b"\n")].into_iter())
+            }
+            Self::Whole(_) | Self::Shared(_) => {
+                let mut text = self.into_answer().body;
+                if !text.is_empty() {
+                    text.push('\n');
+                }
+                text.into()
+            }
+        }
+    }
+}
+
+/// One client's position in a listing that has several parts.
+#[derive(Clone)]
+pub(crate) struct LongListing {
+    source: Arc<Source>,
+    number: usize,
+    part: Arc<ListingPart>,
+}
+
+struct Source {
+    listing: Listing,
+    store: Store,
+    /// The parts that some client is at, by number.
+    parts: Mutex<BTreeMap<usize, Weak<ListingPart>>>,
+}
+
+impl LongListing {
+    fn into_chunks(mut self) -> impl Iterator<Item = Bytes> {
+        let mut has_started = false;
+        iter::from_fn(move || {
+            if has_started {
+                self.number += 1;
+                self.part = self.source.part(self.number, self.part.next.as_ref()?);
+            }
+            has_started = true;
+            Some(Bytes::from_owner(SharedText(Arc::clone(&self.part), |part| &part.text)))
+        })
+    }
+}
+
+impl Source {
+    /// Returns the part that starts at `cursor`, and formats it unless another client has it.
+    fn part(&self, number: usize, cursor: &ListingCursor) -> Arc<ListingPart> {
+        let mut parts = self.parts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(part) = parts.get(&number).and_then(Weak::upgrade) {
+            return part;
+        }
+
+        let part = share(self.listing.part_of_store(&self.store, Some(cursor), PART_BYTES));
+        parts.retain(|_, other| other.strong_count() > 0);
+        parts.insert(number, Arc::downgrade(&part));
+        part
+    }
+}
+
+fn share(mut part: ListingPart) -> Arc<ListingPart> {
+    // A slow client holds on to a part, and growing may have doubled its capacity.
+    part.text.shrink_to_fit();
+    Arc::new(part)
+}
+
+/// The text inside a shared value, which can become [`Bytes`] without being copied.
+struct SharedText<T>(Arc<T>, fn(&T) -> &str);
+
+impl<T> AsRef<[u8]> for SharedText<T> {
+    fn as_ref(&self) -> &[u8] {
+        self.1(&self.0).as_bytes()
+    }
+}
+
+/// A body that takes its next chunk only once the previous one has been sent. Otherwise, hyper
+/// would queue 400 kB for each slow client. Waiting also gives the other connections a turn.
+struct PacedBody<I> {
+    chunks: I,
+    /// Closes when hyper drops the previous chunk.
+    previous_sent: Option<oneshot::Receiver<()>>,
+}
+
+struct ChunkInFlight {
+    bytes: Bytes,
+    _sent: oneshot::Sender<()>,
+}
+
+impl AsRef<[u8]> for ChunkInFlight {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl<I: Iterator<Item = Bytes> + Send + Unpin + 'static> PacedBody<I> {
+    fn of(chunks: I) -> Body {
+        Body::new(Self { chunks, previous_sent: None })
+    }
+}
+
+impl<I: Iterator<Item = Bytes> + Unpin> HttpBody for PacedBody<I> {
+    type Data = Bytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        if let Some(previous_sent) = &mut self.previous_sent {
+            let _ = ready!(Pin::new(previous_sent).poll(context));
+        }
+
+        let (_sent, receiver) = oneshot::channel();
+        self.previous_sent = Some(receiver);
+        let chunk = self.chunks.next().map(|bytes| ChunkInFlight { bytes, _sent });
+        Poll::Ready(chunk.map(|chunk| Ok(Frame::data(Bytes::from_owner(chunk)))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_raft::store::{Key, Stored, Value, with_entries};
+    use kvorum_script::Route;
+
+    use super::*;
+
+    fn store_with_values_of(value_bytes: usize) -> Store {
+        // Keys that differ only by a trailing NUL are adjacent, so they're the easiest to skip.
+        let keys = ["\0", "a", "a\0", "a\0\0", "b", "ü"];
+        let value = Value::new("x".repeat(value_bytes)).unwrap();
+        let entries = keys.map(|key| (Key::new(key).unwrap(), Stored::unrevised(value.clone())));
+        with_entries(&Store::new(), &entries)
+    }
+
+    async fn text_of(reply: Reply) -> String {
+        let mut body = reply.into_body();
+        let mut bytes = Vec::new();
+        while let Some(frame) = std::future::poll_fn(|it| Pin::new(&mut body).poll_frame(it)).await
+        {
+            bytes.extend_from_slice(&frame.unwrap().into_data().unwrap());
+        }
+        String::from_utf8(bytes).unwrap()
+    }
+
+    #[tokio::test]
+    async fn an_empty_store_has_an_empty_dump() {
+        assert_eq!(text_of(Reply::listing(Listing::Dump, &Store::new())).await, "");
+    }
+
+    #[tokio::test]
+    async fn a_listing_is_split_without_skipping_or_repeating_keys() {
+        for request in [
+            "dump",
+            "keys",
+            "keys?values=true",
+            "keys?values=true&prefix=a",
+            "keys?values=true&offset=1&limit=4",
+            "keys?values=true&after=a&limit=4",
+        ] {
+            let Ok(Route::List(listing)) = Route::parse_with_query(request) else { panic!() };
+            for store in [0, PART_BYTES / 2, PART_BYTES].map(store_with_values_of) {
+                let text = text_of(Reply::listing(listing.clone(), &store)).await;
+
+                assert!(text == listing.of_store(&store).body + "\n", "{request}");
+            }
+        }
+    }
+
+    #[test]
+    fn clients_share_a_part_and_free_it_when_the_last_one_moves_on() {
+        let reply = Reply::listing(Listing::Dump, &store_with_values_of(PART_BYTES));
+        let Reply::Listing(listing) = reply else { panic!("the dump should be long") };
+        let mut clients = [(); 2].map(|()| listing.clone().into_chunks());
+
+        let [first, second] = clients.each_mut().map(|chunks| chunks.nth(1).unwrap().as_ptr());
+        assert_eq!(first, second);
+
+        let part = listing.source.parts.lock().unwrap()[&1].clone();
+        clients.iter_mut().for_each(|chunks| drop(chunks.next()));
+        assert_eq!(part.strong_count(), 0);
+    }
+}
