@@ -139,7 +139,4 @@ async fn a_repeated_parameter_of_a_listing_is_rejected() {
         GET /keys?after=1&after=2 -> 400 the parameter `after` was given more than once
     "#]]
     .assert_eq(&transcript(server, &requests).await);
-
-    // An unknown parameter is ignored, even if it's repeated.
-    assert_eq!(http_get(server, "/keys?other=1&other=2").await.0, 200);
 }

@@ -64,8 +64,6 @@ async fn keys_can_be_filtered_by_prefix_and_paginated() {
         ("prefix=b&after=a&limit=1", json!({ "keys": ["b"] })),
         ("limit=2&offset=0", json!({ "keys": ["a/1", "a/2"], "more": true })),
         ("limit=2&offset=2", json!({ "keys": ["b"] })),
-        // A cache-busting parameter is ignored.
-        ("_=1", json!({ "keys": ["a/1", "a/2", "b"] })),
     ] {
         assert_eq!(get_json(server, &format!("/keys?{query}")).await, expected, "{query}");
     }
@@ -75,11 +73,13 @@ async fn keys_can_be_filtered_by_prefix_and_paginated() {
 async fn a_misspelled_or_invalid_listing_parameter_is_rejected_with_advice() {
     let server = start_server().await;
 
-    let requests = ["GET /keys?ofset=2", "GET /keys?limit=many", "GET /keys?prefx=a"];
+    let requests =
+        ["GET /keys?ofset=2", "GET /keys?limit=many", "GET /keys?prefx=a", "GET /keys?key=a/"];
     expect![[r#"
         GET /keys?ofset=2 -> 400 unknown parameter `ofset`; did you mean `offset`?
         GET /keys?limit=many -> 400 `limit` must be a whole number of at least 1, not `many`
         GET /keys?prefx=a -> 400 unknown parameter `prefx`; did you mean `prefix`?
+        GET /keys?key=a/ -> 400 unknown parameter `key`; the valid ones are prefix, after, offset, limit, values, client
     "#]]
     .assert_eq(&transcript(server, &requests).await);
 }
