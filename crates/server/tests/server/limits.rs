@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use expect_test::expect;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_server_protocol::{FromPage, LIMITS, OfferedRun, add, write};
-use test_server::{Client, HostTab, RESPONSE_TIMEOUT, http_get, http_request};
+use test_server::{Client, HostTab, RESPONSE_TIMEOUT, http_request};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;

@@ -50,7 +50,7 @@ fn check(
     keys: Vec<KeyHistory>,
 ) -> Option<Property> {
     let now = Time::ZERO + Duration::from_secs(second);
-    checks.executed(now, &report(command, keys)).err().map(|violation| violation.property)
+    checks.executed(now, &report(command, keys), 0).err().map(|violation| violation.property)
 }
 
 /// Checks a transaction that creates `a` and `b` if `a` is missing.
@@ -109,7 +109,7 @@ fn a_plain_write_must_store_the_revision_that_it_reports() {
             stored_revision: Revision(revision),
             ..report(set.clone(), Vec::new())
         };
-        StoreChecks::default().executed(Time::ZERO, &executed).err().map(|it| it.property)
+        StoreChecks::default().executed(Time::ZERO, &executed, 0).err().map(|it| it.property)
     };
 
     assert_eq!(check_with_stored(5), None);
