@@ -6,6 +6,7 @@ use base64ct::{Base64, Encoding};
 use serde_json::json;
 use test_server::Client;
 
+use crate::credentials::{permission, start_as_limited_user};
 use crate::revisions::{commit, entry, set, watch_during};
 use crate::servers::{
     Backend, Member, Server, app_folder, free_address, kvorum_binary, start_request, wait_until,
@@ -158,33 +159,15 @@ fn a_read_only_server_watches_but_rejects_transactions_and_renewals() {
 
 #[test]
 fn a_user_with_one_prefix_can_renew_and_watch_its_keys() {
-    let members = Member::start_cluster(1, "--bcrypt-cost 4");
-    let mut etcd = Client::new(members[0].address);
-    let range = ["app/", "app0"].map(|key| Base64::encode_string(key.as_bytes()));
-    let permission = json!({ "permType": "READWRITE", "key": range[0], "range_end": range[1] });
-    let write_only = json!({ "permType": "WRITE", "key": Base64::encode_string(b"inbox") });
-    for (path, body) in [
-        ("user/add", json!({ "name": "root", "password": "secret" })),
-        ("role/add", json!({ "name": "root" })),
-        ("user/grant", json!({ "user": "root", "role": "root" })),
-        ("user/add", json!({ "name": "app", "password": "secret" })),
-        ("role/add", json!({ "name": "app" })),
-        ("role/grant", json!({ "name": "app", "perm": permission })),
-        ("role/grant", json!({ "name": "app", "perm": write_only })),
-        ("user/grant", json!({ "user": "app", "role": "app" })),
-        ("enable", json!({})),
-    ] {
-        etcd.fetch_ok(&format!("POST /v3/auth/{path}"), &body.to_string());
-    }
-    let address = members[0].address;
-    let server = Server::start(&format!("etcd --endpoints {address} --write --user app:secret"));
+    let server =
+        start_as_limited_user(&[permission("READWRITE", "app/"), permission("WRITE", "inbox")]);
     let client = &mut server.client();
 
     let token = set(client, "key=app/lock&value=Ada&ttl=60s");
     client.fetch_ok(&format!("POST /renew?key=app/lock&revision={token}"), "");
     let (listing, revision) =
         watch_during(&server, &format!("prefix=app/&revision={token}"), || {
-            wait_until("the watch to start", || has_watches(&members[0], 1));
+            wait_until("the watch to start", || has_watches(&server.members[0], 1));
             set(client, "key=app/k&value=1")
         });
 

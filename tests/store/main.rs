@@ -9,6 +9,7 @@
 mod api;
 mod browsers;
 mod clients;
+mod credentials;
 mod hosts;
 mod https;
 mod kills;

@@ -7,7 +7,7 @@ use test_server::Client;
 use crate::network::{ETCD_CERTIFICATE, HOSTS, Network, replace_third_member};
 use crate::servers::{start_quietly, wait_until};
 
-const ROOT_LOGIN: &str = "root:open";
+const ROOT_PASSWORD: &str = "open";
 
 /// Retries a write, because a busy machine can cause an election at any time.
 fn set(client: &mut Client, key: &str, value: &str) {
@@ -42,11 +42,10 @@ fn restore_snapshot(network: &Network, members: Vec<Process>) -> Vec<Process> {
 }
 
 fn enable_authentication(network: &Network) {
-    let (name, password) = ROOT_LOGIN.split_once(':').unwrap();
     for (path, body) in [
-        ("user/add", json!({ "name": name, "password": password })),
+        ("user/add", json!({ "name": "root", "password": ROOT_PASSWORD })),
         ("role/add", json!({ "name": "root" })),
-        ("user/grant", json!({ "user": name, "role": "root" })),
+        ("user/grant", json!({ "user": "root", "role": "root" })),
         ("enable", json!({})),
     ] {
         let url = format!("https://10.0.0.1:2379/v3/auth/{path}");
@@ -60,9 +59,9 @@ fn a_gateway_logs_in_again_after_a_restore() {
     let network = Network::new();
     let members = start_members(&network);
     let start_gateway = |host| {
-        let flags = format!("--user {ROOT_LOGIN}");
-        let mut command = network.command_with_flags(host, "kvorum etcd --endpoints", &flags);
-        let gateway = start_quietly(&mut command);
+        let mut command =
+            network.command_with_flags(host, "kvorum etcd --endpoints", "--user root");
+        let gateway = start_quietly(command.env("ETCDCTL_PASSWORD", ROOT_PASSWORD));
         network.wait_for_kvorum(host);
         gateway
     };
@@ -73,7 +72,8 @@ fn a_gateway_logs_in_again_after_a_restore() {
     let _first_gateway = start_gateway(1);
     set(&mut network.client(1), "city", "Oslo");
     wait_for_oslo_on(&mut network.client(1), "n1");
-    let backup = network.command(1, "snapshot save").env("ETCDCTL_USER", ROOT_LOGIN).output();
+    let login = format!("root:{ROOT_PASSWORD}");
+    let backup = network.command(1, "snapshot save").env("ETCDCTL_USER", login).output();
     assert!(backup.as_ref().unwrap().status.success(), "{backup:?}");
 
     // Gateways that log in after these writes get tokens from far beyond the restored log.

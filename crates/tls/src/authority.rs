@@ -104,6 +104,8 @@ pub(crate) fn authority_parameters(key: &Key) -> CertificateParams {
 }
 
 fn parameters_for(key: &Key, common_name: &str) -> CertificateParams {
+    // By default, a certificate is valid from 1975 to 4096. Keep that start date, because Apple's
+    // systems reject a certificate that lasts over 825 days, unless it starts before July 2019.
     let mut parameters = CertificateParams::default();
     parameters.distinguished_name = DistinguishedName::new();
     parameters.distinguished_name.push(DnType::CommonName, common_name);

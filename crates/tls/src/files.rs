@@ -13,7 +13,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::NamedTempFile;
 
 /// Reads all the certificates in a file, which must have at least one.
-pub fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
+pub(crate) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
     let pem = read(file)?;
     let certificates: Vec<_> = CertificateDer::pem_slice_iter(&pem)
         .collect::<Result<_, _>>()
@@ -26,14 +26,17 @@ pub fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
     Ok(certificates)
 }
 
-pub fn read_private_key(file: &Path) -> Result<PrivateKeyDer<'static>> {
+pub(crate) fn read_private_key(file: &Path) -> Result<PrivateKeyDer<'static>> {
     PrivateKeyDer::from_pem_slice(&read(file)?).ok().with_context(|| {
         format!("{} doesn't contain an unencrypted private key in PEM format.", file.display())
     })
 }
 
+/// Reads a file without the byte order marks that Windows editors add. Joining two such files
+/// leaves one in the middle.
 fn read(file: &Path) -> Result<Vec<u8>> {
-    fs::read(file).with_context(|| format!("Can't read {}", file.display()))
+    let bytes = fs::read(file).with_context(|| format!("Can't read {}", file.display()))?;
+    Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', "").into_bytes())
 }
 
 /// Who may read a new file. On Windows, it inherits its folder's permissions instead.

@@ -1,16 +1,19 @@
-//! A server's certificate and its private key.
+//! The certificate and private key of a server or a client.
 
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, ensure};
+use rustls::ServerConfig;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{Error, ServerConfig};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use webpki::EndEntityCert;
 
-use crate::crypto_provider;
 use crate::files::{read_certificates, read_private_key};
+use crate::flaw::{Flaw, KEY_ADVICE, Side, contains};
+use crate::provider::crypto_provider;
 
+/// What a server presents to its clients.
 pub struct Identity {
     certificate: CertificateDer<'static>,
     config: Arc<ServerConfig>,
@@ -19,9 +22,8 @@ pub struct Identity {
 impl Identity {
     /// Reads a certificate, followed by any intermediate ones, and its key from PEM files.
     pub fn read(certificate_file: &Path, key_file: &Path) -> Result<Self> {
-        Self::new(read_certificates(certificate_file)?, read_private_key(key_file)?).with_context(
-            || format!("Can't use {} with {}", certificate_file.display(), key_file.display()),
-        )
+        Self::new(read_certificates(certificate_file)?, read_private_key(key_file)?)
+            .with_context(|| unusable_pair(certificate_file, key_file))
     }
 
     pub(crate) fn new(
@@ -32,12 +34,8 @@ impl Identity {
         let config = ServerConfig::builder_with_provider(crypto_provider()?)
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
-            .with_single_cert(chain, key);
-
-        match config {
-            Err(Error::InconsistentKeys(_)) => bail!("the key belongs to another certificate"),
-            config => Ok(Self { certificate, config: Arc::new(config?) }),
-        }
+            .with_cert_resolver(certify(chain, key, Side::Server)?);
+        Ok(Self { certificate, config: Arc::new(config) })
     }
 
     pub fn server_config(&self) -> Arc<ServerConfig> {
@@ -57,4 +55,40 @@ impl Identity {
         let name = certificate.valid_dns_names().next()?;
         Some(name.replace('*', "store"))
     }
+}
+
+/// Reads a client's certificate, followed by any intermediate ones, and its key from PEM files.
+pub fn read_client_identity(
+    certificate_file: &Path,
+    key_file: &Path,
+) -> Result<Arc<SingleCertAndKey>> {
+    certify(read_certificates(certificate_file)?, read_private_key(key_file)?, Side::Client)
+        .with_context(|| unusable_pair(certificate_file, key_file))
+}
+
+fn unusable_pair(certificate_file: &Path, key_file: &Path) -> String {
+    format!("Can't use {} with {}", certificate_file.display(), key_file.display())
+}
+
+/// Pairs a certificate with its key. Fails if the other side of a connection would reject them.
+fn certify(
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+    side: Side,
+) -> Result<Arc<SingleCertAndKey>> {
+    let certificate = chain.first().context("there's no certificate")?;
+    if let Some(flaw) = Flaw::find(certificate, side) {
+        return Err(flaw.into());
+    }
+
+    let key = crypto_provider()?
+        .key_provider
+        .load_private_key(key)
+        .map_err(|_| anyhow!("Kvorum doesn't support this kind of key. {KEY_ADVICE}"))?;
+    // The check in `rustls` would fail on a client certificate of version 1, which etcd accepts.
+    let belongs_together =
+        key.public_key().is_none_or(|public_key| contains(certificate, &public_key));
+    ensure!(belongs_together, "the key belongs to another certificate");
+
+    Ok(Arc::new(CertifiedKey::new(chain, key).into()))
 }

@@ -7,7 +7,7 @@ use rustls::SignatureScheme;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::Signer;
 
-use crate::crypto_provider;
+use crate::provider::crypto_provider;
 
 /// An uncompressed P-256 point is one byte for the format, followed by two coordinates.
 const POINT_BYTES: usize = 65;

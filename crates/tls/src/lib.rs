@@ -6,6 +6,8 @@
 
 mod authority;
 mod files;
+mod flaw;
+mod handshake;
 mod identity;
 mod key;
 mod provider;
@@ -16,7 +18,6 @@ mod trust;
 pub use rustls;
 
 pub use self::authority::Authority;
-pub use self::files::{read_certificates, read_private_key};
-pub use self::identity::Identity;
-pub use self::provider::crypto_provider;
+pub use self::handshake::{explain_unusable_certificate, find_tls_error};
+pub use self::identity::{Identity, read_client_identity};
 pub use self::trust::Trust;

@@ -7,7 +7,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 
 /// Returns the cryptography for TLS, or an error if this processor can't run it.
-pub fn crypto_provider() -> Result<Arc<CryptoProvider>> {
+pub(crate) fn crypto_provider() -> Result<Arc<CryptoProvider>> {
     require_cpu_features(&library::cpu_features())?;
     Ok(unchecked_provider())
 }

@@ -4,19 +4,23 @@ use std::sync::Arc;
 
 use pem::Pem;
 use rcgen::{CertificateParams, date_time_ymd};
-use rustls::{ClientConnection, Connection, ServerConnection};
+use rustls::{ClientConnection, Connection, ServerConfig, ServerConnection};
 use tempfile::tempdir;
 
 use crate::authority::authority_parameters;
 use crate::key::Key;
-use crate::provider::generate_key;
-use crate::{Authority, Identity, Trust};
+use crate::provider::{crypto_provider, generate_key};
+use crate::{Authority, Trust};
 
 /// Runs a handshake in memory, with a client that trusts the certificates in `file`.
-fn handshake(server: &Identity, host: &'static str, file: &Path) -> Result<(), rustls::Error> {
+fn handshake(
+    server: &Arc<ServerConfig>,
+    host: &'static str,
+    file: &Path,
+) -> Result<(), rustls::Error> {
     let config = Arc::new(Trust::File(file).client_config().unwrap());
     let mut sender: Connection = ClientConnection::new(config, host.try_into().unwrap())?.into();
-    let mut receiver: Connection = ServerConnection::new(server.server_config())?.into();
+    let mut receiver: Connection = ServerConnection::new(Arc::clone(server))?.into();
 
     while sender.is_handshaking() || receiver.is_handshaking() {
         let mut bytes = Vec::new();
@@ -31,8 +35,8 @@ fn handshake(server: &Identity, host: &'static str, file: &Path) -> Result<(), r
     Ok(())
 }
 
-fn issue(folder: &Path, name: &str) -> Identity {
-    Authority::open(folder).unwrap().issue(&[name.to_owned()]).unwrap()
+fn issue(folder: &Path, name: &str) -> Arc<ServerConfig> {
+    Authority::open(folder).unwrap().issue(&[name.to_owned()]).unwrap().server_config()
 }
 
 #[test]
@@ -109,7 +113,7 @@ fn only_the_owner_can_read_the_key() {
 }
 
 /// Saves a certificate for `localhost` that's marked as a CA, as `openssl req -x509` would.
-fn self_signed(file: &Path, last_year: i32) -> Identity {
+fn self_signed(file: &Path, last_year: i32) -> Arc<ServerConfig> {
     let private_key = generate_key().unwrap();
     let key = Key::load(private_key.clone_key().into()).unwrap();
     let mut parameters = authority_parameters(&key);
@@ -119,7 +123,11 @@ fn self_signed(file: &Path, last_year: i32) -> Identity {
 
     let certificate = parameters.self_signed(&key).unwrap();
     fs::write(file, pem::encode(&Pem::new("CERTIFICATE", certificate.der().to_vec()))).unwrap();
-    Identity::new(vec![certificate.into()], private_key.into()).unwrap()
+
+    // An `Identity` can't have an expired certificate.
+    let builder = ServerConfig::builder_with_provider(crypto_provider().unwrap());
+    let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
+    Arc::new(builder.with_single_cert(vec![certificate.into()], private_key.into()).unwrap())
 }
 
 #[test]

@@ -9,10 +9,12 @@ use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+    CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore,
+    SignatureScheme,
 };
 
 use crate::files::read_certificates;
+use crate::flaw::{Flaw, Side};
 use crate::provider::{crypto_provider, unchecked_provider};
 
 #[derive(Clone, Copy)]
@@ -68,6 +70,10 @@ impl ServerCertVerifier for FileVerifier {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        if let Some(flaw) = Flaw::find(certificate, Side::Server) {
+            return Err(CertificateError::Other(OtherError(Arc::new(flaw))).into());
+        }
+
         let is_in_file = self.certificates.contains(certificate);
         match self.chains.verify_server_cert(certificate, intermediates, name, ocsp_response, now) {
             // The dates are checked before either of these errors, but the name isn't.

@@ -128,24 +128,29 @@ async fn valid_credentials_are_accepted_and_each_invalid_kind_is_explained() {
     // The right certificates and password allow a write.
     let secure = &secure.to_string();
     let file = |name| Some(folder.path().join(name));
+    let password_file = |password| {
+        let path = folder.path().join(password);
+        fs::write(&path, password).unwrap();
+        Some(path)
+    };
     let valid = Credentials {
         cacert: file("ca.pem"),
         cert: file("own.pem"),
         key: file("own.key"),
-        user: Some("root:open".into()),
+        user: Some("root".into()),
+        password_file: password_file("open"),
     };
     run_at(secure, &valid, WRITE_SCRIPT).await.unwrap();
 
     // The password is wrong or missing.
-    let with_user =
-        |user: Option<&str>| Credentials { user: user.map(String::from), ..valid.clone() };
-    assert_write_fails(secure, &with_user(Some("root:shut")), "authentication failed").await;
-    assert_write_fails(secure, &with_user(None), "requires authentication; log in with --user")
-        .await;
+    let wrong_password = Credentials { password_file: password_file("shut"), ..valid.clone() };
+    assert_write_fails(secure, &wrong_password, "authentication failed").await;
+    let no_user = Credentials { user: None, ..valid.clone() };
+    assert_write_fails(secure, &no_user, "requires authentication; log in with --user").await;
 
     // A certificate is wrong or missing.
-    let wrong_authority = Credentials { cacert: file("own.pem"), ..valid.clone() };
-    assert_write_fails(secure, &wrong_authority, "UnknownIssuer").await;
+    let wrong_authority = Credentials { cacert: file("named.pem"), ..valid.clone() };
+    assert_write_fails(secure, &wrong_authority, "certificate isn't trusted").await;
     let no_certificate = Credentials { cert: None, key: None, ..valid.clone() };
     assert_write_fails(secure, &no_certificate, "Can't watch any of the endpoints").await;
     let named = Credentials { cert: file("named.pem"), key: file("named.key"), ..valid.clone() };
@@ -156,7 +161,8 @@ async fn valid_credentials_are_accepted_and_each_invalid_kind_is_explained() {
 
     // A read-only user can read but not write. However, some etcd versions show their status only
     // to root, and Kvorum needs the status to connect.
-    let reader = with_user(Some("reader:look"));
+    let reader =
+        Credentials { user: Some("reader".into()), password_file: password_file("look"), ..valid };
     if matches!(etcd_version(), [3, 4, (42..)] | [3, 5, 28..=31] | [3, 6, ..=11]) {
         assert_write_fails(secure, &reader, "status to users with the root role").await;
     } else {

@@ -14,6 +14,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
+use kvorum_tls::{explain_unusable_certificate, find_tls_error, rustls};
 use kvorum_trace::format::Status;
 use serde_json::Value;
 use tokio::time::timeout;
@@ -66,6 +67,10 @@ impl ApiError {
         if self.is_out_of_space() {
             return false;
         }
+        // Before 3.4.17, the JSON API drops a response of over 4 MiB after the request has run.
+        if self.reason_contains("received message larger than max") {
+            return false;
+        }
 
         // These are gRPC's codes for an invalid argument, a missing permission, an exhausted
         // resource, a failed precondition, and a missing login.
@@ -107,6 +112,14 @@ impl Api {
 
     pub(super) fn has_login(&self) -> bool {
         self.login.is_some()
+    }
+
+    /// Logs in at `url`, unless there's no user or we already have a token.
+    pub(super) async fn log_in(&self, url: &str) -> Result<(), ApiError> {
+        match &self.login {
+            Some(login) => login.replace_token(url, None).await,
+            None => Ok(()),
+        }
     }
 
     /// The highest revision that any response has reported, so the store has at least reached it.
@@ -211,8 +224,11 @@ fn api_request(
     body: &Value,
     token: Option<&str>,
 ) -> Result<Request<Body>, ApiError> {
-    let mut request =
-        Request::post(format!("{url}/v3/{path}")).header(header::CONTENT_TYPE, "application/json");
+    // etcd recognizes its own JSON gateway by the `Accept` header. Without one, a request that has no
+    // token runs as the user whose name is in the member's own certificate.
+    let mut request = Request::post(format!("{url}/v3/{path}"))
+        .header(header::ACCEPT, "application/json")
+        .header(header::CONTENT_TYPE, "application/json");
     if let Some(token) = token {
         request = request.header(header::AUTHORIZATION, token);
     }
@@ -265,6 +281,10 @@ fn broken_connection(error: impl std::error::Error + Send + Sync + 'static) -> A
 /// Returns the message of an error's root cause, using plainer wording for the common ones.
 fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
     let error = anyhow::Error::new(error);
+    if let Some(explanation) = find_tls_error(&error).and_then(explain_tls_error) {
+        return explanation;
+    }
+
     let cause = error.root_cause();
     match cause.downcast_ref::<io::Error>().map(io::Error::kind) {
         Some(ErrorKind::ConnectionRefused) => "Connection refused: etcd is not running".into(),
@@ -274,6 +294,23 @@ fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
         }
         _ => cause.to_string(),
     }
+}
+
+fn explain_tls_error(error: &rustls::Error) -> Option<String> {
+    use rustls::CertificateError::{NotValidForNameContext, Other, UnknownIssuer};
+
+    explain_unusable_certificate(error).or_else(|| match error {
+        rustls::Error::InvalidCertificate(UnknownIssuer | Other(_)) => Some(
+            "etcd's certificate isn't trusted. Pass the certificate of the CA that signed it with \
+             --cacert"
+                .to_string(),
+        ),
+        rustls::Error::InvalidCertificate(problem @ NotValidForNameContext { .. }) => Some(format!(
+            "{problem}. Use an address that's in the certificate's subjectAltName, or issue a new \
+             certificate"
+        )),
+        _ => None,
+    })
 }
 
 /// Parses an error response. Returns `None` if it gives no reason, because etcd always gives one.
@@ -326,4 +363,26 @@ pub(super) fn u64_field(value: &Value, name: &str) -> u64 {
     let field = value.get(name);
     let from_string = field.and_then(Value::as_str).and_then(|text| text.parse().ok());
     from_string.or(field.and_then(Value::as_u64)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    impl Api {
+        pub(in crate::etcd) fn logging_in_as(user: &str) -> Self {
+            let api = Self::new(&Credentials::default()).unwrap();
+            let login = Login::new(api.transport.clone(), user.into(), "password".into());
+            Self { login: Some(login), ..api }
+        }
+    }
+
+    #[test]
+    fn a_request_whose_response_was_too_large_may_have_had_an_effect() {
+        let body = br#"{"code":8,"error":"grpc: received message larger than max (5 vs. 4)"}"#;
+
+        let error = parse_response(StatusCode::TOO_MANY_REQUESTS, body).unwrap_err();
+
+        assert!(!error.is_rejected_without_effect());
+    }
 }

@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
+use anyhow::bail;
 use axum::http::StatusCode;
 
 use super::api::{Api, ApiError, NO_RESPONSE};
 use super::executable::{MIN_VERSION, parse_version};
 use super::web_pages::API_HOST;
+
+/// gRPC's status code for a connection that has failed.
+const UNAVAILABLE: u64 = 14;
 
 const HTTP_PORT_ADVICE: &str =
     "If etcd was started with --listen-client-http-urls, use that address";
@@ -48,8 +52,8 @@ pub(super) async fn explain_status_error(
         }
         ApiError::Broken(why) | ApiError::Unreachable(why) if is_certificate_alert(why) => {
             format!(
-                "{why}: etcd requires a trusted client certificate. Provide one with --cert and \
-                 --key"
+                "{why}: etcd requires a client certificate from a CA in its --trusted-ca-file. \
+                 Provide one with --cert and --key"
             )
         }
         // A port that serves only gRPC starts every connection with an HTTP/2 frame.
@@ -68,8 +72,29 @@ pub(super) async fn explain_status_error(
                 "the connection closed without a response ({why}).{tls_advice} {HTTP_PORT_ADVICE}"
             )
         }
+        // The JSON API forwards each request to its own member, with the member's certificate.
+        ApiError::Rejected { code: UNAVAILABLE, .. } if url.starts_with("https://") => format!(
+            "{error}. Its JSON API can't connect to the member itself, which usually means that \
+             the member's certificate isn't valid for a client. Give etcd a new one whose \
+             extendedKeyUsage includes both serverAuth and clientAuth"
+        ),
         ApiError::NoResponse => NO_RESPONSE.to_string(),
         _ => with_advice(api, error),
+    }
+}
+
+/// Logs in, so that a mistake is reported at startup. Logging in needs a majority, so any other
+/// failure is left for the next request to retry. A cluster without one can still be watched.
+pub(super) async fn check_login(api: &Api, url: &str) -> anyhow::Result<()> {
+    match api.log_in(url).await {
+        Err(error) if error.reason_contains("authentication is not enabled") => bail!(
+            "This cluster's authentication is turned off, so --user wouldn't limit anything. Run \
+             `etcdctl auth enable`, or leave out --user."
+        ),
+        Err(error) if error.reason_contains("authentication failed") => {
+            bail!("Couldn't log in: {error}. Check the name in --user and the password.")
+        }
+        _ => Ok(()),
     }
 }
 
@@ -136,7 +161,6 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::etcd::Credentials;
 
     /// The fake member responds as etcd 3.5.30 does to a user without the root role.
     #[tokio::test]
@@ -157,8 +181,7 @@ mod tests {
         tokio::spawn(async move { axum::serve(listener, router).await });
 
         // Ask for the status three times, which is denied each time.
-        let reader = Credentials { user: Some("reader:word".into()), ..Credentials::default() };
-        let (api, timeout) = (Api::new(&reader).unwrap(), Duration::from_secs(60));
+        let (api, timeout) = (Api::logging_in_as("reader"), Duration::from_secs(60));
         let mut causes = Vec::new();
         for _ in 0..3 {
             let error =

@@ -28,7 +28,7 @@ use super::api::{Api, ApiError, NO_RESPONSE, array_field, parse_status, u64_fiel
 use super::client::{Client, ClientError};
 use super::credentials::Credentials;
 use super::diagnosis;
-use super::executable::check_keeps_data;
+use super::executable::check_is_writable;
 use super::urls::parse_endpoints;
 use crate::live::{Journal, LiveCluster, LiveStore, Response};
 use crate::lock;
@@ -129,10 +129,12 @@ impl Endpoints {
             if responses.cluster_id() != cluster_id {
                 bail!("{first_url} and {url} belong to different clusters.");
             }
-            if may_write && let Err(why) = check_keeps_data(responses.version()) {
+            if may_write && let Err(why) = check_is_writable(responses.version()) {
                 bail!("Can't use --write with {url}: {why}, or leave out --write to only watch.");
             }
         }
+
+        diagnosis::check_login(&api, first_url).await?;
 
         let journal = Arc::new(Journal::new(SystemInfo {
             engine: format!("etcd {}", first.version()),
@@ -193,7 +195,7 @@ impl Endpoints {
         }
         // A member that was down when we connected, or that has been replaced, gets no requests.
         if self.journal.system() == System::WritableEndpoints
-            && let Err(why) = check_keeps_data(responses.version())
+            && let Err(why) = check_is_writable(responses.version())
         {
             return self.mark_unreachable(url, &why.to_string());
         }

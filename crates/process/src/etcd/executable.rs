@@ -12,6 +12,11 @@ pub(super) const MIN_VERSION: (u32, u32, u32) = (3, 4, 0);
 /// "v3.5 data corruption issue" in etcd's `CHANGELOG/README.md`.
 const VERSIONS_THAT_LOSE_DATA: RangeInclusive<(u32, u32, u32)> = (3, 5, 0)..=(3, 5, 2);
 
+/// The first releases of 3.4 and 3.5 that accept a transaction that only deletes keys while the
+/// database is full. Their changelogs call this "non mutating requests". It's how a lock is released.
+const MIN_WRITABLE_3_4: (u32, u32, u32) = (3, 4, 20);
+const MIN_WRITABLE_3_5: (u32, u32, u32) = (3, 5, 7);
+
 /// An `etcd` executable whose version has been checked.
 #[derive(Clone, Debug)]
 pub struct EtcdExecutable {
@@ -51,11 +56,26 @@ impl EtcdExecutable {
 }
 
 /// Fails if etcd `version` is known to lose data.
-pub(super) fn check_keeps_data(version: &str) -> Result<()> {
+fn check_keeps_data(version: &str) -> Result<()> {
     ensure!(
         !VERSIONS_THAT_LOSE_DATA.contains(&parse_version(version)),
         "etcd {version} can lose acknowledged writes when a member crashes, as can every version \
-         from 3.5.0 to 3.5.2. Upgrade to 3.5.6 or later"
+         from 3.5.0 to 3.5.2. Upgrade to 3.5.7 or later"
+    );
+    Ok(())
+}
+
+/// Fails if etcd `version` is too old for `--write`.
+pub(super) fn check_is_writable(version: &str) -> Result<()> {
+    check_keeps_data(version)?;
+
+    let numbers = parse_version(version);
+    let minimum = if numbers < (3, 5, 0) { MIN_WRITABLE_3_4 } else { MIN_WRITABLE_3_5 };
+    let (major, minor, patch) = minimum;
+    ensure!(
+        numbers >= minimum,
+        "etcd {version} can't release a lock while its database is full. Upgrade to \
+         {major}.{minor}.{patch} or later"
     );
     Ok(())
 }

@@ -1,7 +1,5 @@
 //! The HTTP client that `kvorum dump` and `kvorum load` use to talk to a running store.
 
-use std::error::Error;
-use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,7 +16,7 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kvorum_playground::view::excerpt;
 use kvorum_server::Token;
-use kvorum_tls::{Trust, rustls};
+use kvorum_tls::{Trust, explain_unusable_certificate, find_tls_error, rustls};
 use tokio::time::timeout;
 
 use super::lines::MAX_DUMP_BYTES;
@@ -147,7 +145,12 @@ fn explain_failure(address: &str, error: &anyhow::Error) -> String {
     use rustls::CertificateError::{NotValidForNameContext, Other, UnknownIssuer};
     use rustls::Error::{InvalidCertificate, InvalidMessage};
 
-    match error.chain().find_map(tls_error) {
+    let tls_error = find_tls_error(error);
+    if let Some(explanation) = tls_error.and_then(explain_unusable_certificate) {
+        return format!("Couldn't connect securely to {address}: {explanation}.");
+    }
+
+    match tls_error {
         Some(InvalidCertificate(UnknownIssuer | Other(_))) => format!(
             "The certificate of {address} isn't trusted. Copy the file that the server printed \
              when it started, such as my-store/tls/ca.pem, and pass it with --cacert."
@@ -165,14 +168,6 @@ fn explain_failure(address: &str, error: &anyhow::Error) -> String {
             "{address} isn't responding: {}. Check that Kvorum is running at that address.",
             error.root_cause()
         ),
-    }
-}
-
-/// Finds a TLS error inside I/O errors, which leave it out of their chain of causes.
-fn tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
-    match error.downcast_ref::<io::Error>() {
-        Some(error) => tls_error(error.get_ref()?),
-        None => error.downcast_ref(),
     }
 }
 

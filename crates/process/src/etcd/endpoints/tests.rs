@@ -79,12 +79,22 @@ async fn a_version_that_loses_data_can_be_watched_but_not_written_to() {
         assert_eq!(connect_to_version(version, false).await, Ok(()));
         assert!(connect_to_version(version, true).await.is_err(), "{version}");
     }
-    for version in ["3.4.23", "3.5.3", "3.5.20", "3.6.0"] {
+    for version in ["3.4.20", "3.5.7", "3.5.20", "3.6.0"] {
         assert_eq!(connect_to_version(version, true).await, Ok(()));
     }
 
-    expect!["Can't use --write with URL: etcd 3.5.1 can lose acknowledged writes when a member crashes, as can every version from 3.5.0 to 3.5.2. Upgrade to 3.5.6 or later, or leave out --write to only watch."]
+    expect!["Can't use --write with URL: etcd 3.5.1 can lose acknowledged writes when a member crashes, as can every version from 3.5.0 to 3.5.2. Upgrade to 3.5.7 or later, or leave out --write to only watch."]
         .assert_eq(&connect_to_version("3.5.1", true).await.unwrap_err());
+}
+
+#[tokio::test]
+async fn a_version_that_cannot_release_a_lock_when_full_can_be_watched_but_not_written_to() {
+    for (version, minimum) in [("3.4.16", "3.4.20"), ("3.4.19", "3.4.20"), ("3.5.6", "3.5.7")] {
+        assert_eq!(connect_to_version(version, false).await, Ok(()));
+
+        let error = connect_to_version(version, true).await.unwrap_err();
+        assert!(error.contains(&format!("Upgrade to {minimum} or later")), "{error}");
+    }
 }
 
 #[tokio::test]

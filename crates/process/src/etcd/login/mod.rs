@@ -4,8 +4,8 @@
 //! was restored. That's because a token contains a log index, and etcd waits until it has applied
 //! that index before checking the rest. So we also log in again when a request gets no response.
 //!
-//! Logging in requires a majority. We therefore do it only when necessary, and keep the old token
-//! until we have a new one, which lets stale reads continue during an outage.
+//! Logging in requires a majority. After startup, we therefore do it only when necessary, and keep
+//! the old token until we have a new one, which lets stale reads continue during an outage.
 
 #[cfg(test)]
 mod tests;
@@ -70,11 +70,21 @@ impl Login {
         }
 
         // etcd rejected the request without running it, so even a write is safe to send again.
-        if let Some(pending_login) = self.renew(url, token.as_deref()) {
-            pending_login.await?;
-        }
+        self.replace_token(url, token.as_deref()).await?;
         let new_token = lock(&self.state).token.clone();
         self.transport.post(url, path, body, new_token.as_deref()).await
+    }
+
+    /// Logs in and waits for the result, unless `old_token` has already been replaced.
+    pub(super) async fn replace_token(
+        self: &Arc<Self>,
+        url: &str,
+        old_token: Option<&str>,
+    ) -> Result<(), ApiError> {
+        match self.renew(url, old_token) {
+            Some(pending_login) => pending_login.await,
+            None => Ok(()),
+        }
     }
 
     /// Returns the current token, after waiting briefly for any login that's in progress at `url`.

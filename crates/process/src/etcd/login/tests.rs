@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 
-use crate::etcd::Credentials;
 use crate::etcd::api::{Api, ApiError};
 use crate::lock;
 
@@ -72,8 +71,7 @@ impl Fixture {
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, router).await });
 
-        let credentials = Credentials { user: Some("root:open".into()), ..Credentials::default() };
-        Self { member, api: Api::new(&credentials).unwrap(), url }
+        Self { member, api: Api::logging_in_as("root"), url }
     }
 
     async fn write_concurrently(&self) -> Result<Vec<Value>, ApiError> {
