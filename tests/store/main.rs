@@ -14,6 +14,7 @@ mod hosts;
 mod https;
 mod kills;
 mod leases_and_watches;
+mod lifetimes;
 #[cfg(target_os = "linux")]
 mod load;
 mod network;

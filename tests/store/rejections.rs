@@ -121,6 +121,16 @@ fn exceeding_an_etcd_limit_returns_an_error_that_says_how_to_fix_it() {
 }
 
 #[test]
+fn a_transaction_with_more_changes_than_etcd_allows_is_too_large() {
+    let server = Server::in_front_of(Member::start_cluster(1, "--max-txn-ops 32"));
+    let txn = json!({ "delete": Vec::from_iter((0..40).map(|number| format!("k{number}"))) });
+
+    let (status, body) = server.client().fetch_text("POST /txn", &txn.to_string()).unwrap();
+
+    assert!(status == 413 && body.contains("--max-txn-ops"), "{status} {body}");
+}
+
+#[test]
 fn a_write_that_fills_etcd_is_not_reported_as_rejected_if_it_was_stored() {
     let server = Server::in_front_of(Member::start_cluster(1, "--quota-backend-bytes 1000000"));
     let value = "x".repeat(15_000);

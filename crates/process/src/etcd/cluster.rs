@@ -160,6 +160,8 @@ impl Cluster {
         cluster.spawn_task(Arc::clone(&cluster).poll_members());
         let task_cluster = Arc::clone(&cluster);
         cluster.spawn_task(async move { task_cluster.client.compact_periodically().await });
+        let task_cluster = Arc::clone(&cluster);
+        cluster.spawn_task(async move { task_cluster.client.expire_keys().await });
         Ok(cluster)
     }
 

@@ -43,13 +43,13 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A connection to an existing cluster, which keeps polling the cluster's endpoints.
 pub struct Endpoints {
-    client: Client,
+    client: Arc<Client>,
     journal: Arc<Journal>,
     cluster_id: u64,
     /// The URL and the error of each endpoint that failed when we first connected.
     failures: Vec<(String, String)>,
     known: Mutex<KnownMembers>,
-    watchers: Mutex<JoinSet<()>>,
+    tasks: Mutex<JoinSet<()>>,
 }
 
 /// The membership that was last written to the journal.
@@ -97,8 +97,8 @@ type PollResult = Result<PollResponses, String>;
 
 impl Endpoints {
     /// Starts watching a cluster. Each address is a URL, or a host with an optional port. Fails if
-    /// no endpoint returns the member list, if the endpoints belong to different clusters, or if
-    /// `may_write` is set and one of them runs a version that loses data.
+    /// no endpoint returns the member list, if the endpoints belong to different clusters, if etcd
+    /// rejects the login, or if `may_write` is set and one of them runs a version that's too old.
     pub async fn connect(
         addresses: &[String],
         credentials: &Credentials,
@@ -133,7 +133,6 @@ impl Endpoints {
                 bail!("Can't use --write with {url}: {why}, or leave out --write to only watch.");
             }
         }
-
         diagnosis::check_login(&api, first_url).await?;
 
         let journal = Arc::new(Journal::new(SystemInfo {
@@ -141,13 +140,14 @@ impl Endpoints {
             system: if may_write { System::WritableEndpoints } else { System::Endpoints },
             ..SystemInfo::default()
         }));
+        let client = Client::new(api, Arc::clone(&journal), Duration::ZERO, REQUEST_TIMEOUT);
         let cluster = Arc::new(Self {
-            client: Client::new(api, Arc::clone(&journal), Duration::ZERO, REQUEST_TIMEOUT),
+            client: Arc::new(client),
             journal,
             cluster_id,
             failures,
             known: Mutex::default(),
-            watchers: Mutex::default(),
+            tasks: Mutex::default(),
         });
 
         let urls_by_id: BTreeMap<u64, &str> =
@@ -156,7 +156,11 @@ impl Endpoints {
         for (url, result) in urls.iter().zip(results) {
             let watcher = watch_endpoint(Arc::downgrade(&cluster), url.clone(), result.is_ok());
             cluster.record_poll(url, result);
-            lock(&cluster.watchers).spawn(watcher);
+            lock(&cluster.tasks).spawn(watcher);
+        }
+        if may_write {
+            let client = Arc::clone(&cluster.client);
+            lock(&cluster.tasks).spawn(async move { client.expire_keys().await });
         }
         Ok(cluster)
     }
@@ -490,6 +494,6 @@ impl LiveCluster for Endpoints {
     }
 
     fn shut_down(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async { lock(&self.watchers).abort_all() })
+        Box::pin(async { lock(&self.tasks).abort_all() })
     }
 }

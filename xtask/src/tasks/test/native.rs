@@ -38,8 +38,10 @@ const OUTSIDE_TEST: &str = "raft_trace::the_example_of_the_library";
 const TRACE_VARIABLE: &str = "KVORUM_ETCD_RAFT_TRACE";
 
 /// The tests of everything that differs between etcd versions: the API, options, and messages.
-const ETCD_VERSION_TESTS: [&str; 7] = [
+const ETCD_VERSION_TESTS: [&str; 9] = [
     "web_pages::",
+    "credentials::",
+    "lifetimes::",
     "endpoints::a_read",
     "rejections::",
     "settings::",
@@ -115,7 +117,8 @@ pub(super) fn test_etcd(job: &mut Job<'_>) -> Result<()> {
 
 pub(super) fn test_etcd_3_5(job: &mut Job<'_>) -> Result<()> {
     let mut command = etcd_test(job)?;
-    job.test(command.env("ETCD", etcd_3_5().cached_program()?), &[], &ETCD_VERSION_TESTS)
+    command.env("ETCD", etcd_3_5().cached_program()?);
+    job.test(&mut command, &["--include-ignored"], &ETCD_VERSION_TESTS)
 }
 
 fn etcd_test(job: &Job<'_>) -> Result<Command> {

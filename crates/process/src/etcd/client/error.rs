@@ -22,6 +22,12 @@ pub(in crate::etcd) enum ClientError {
     /// The member does not have the revision of a listing.
     #[error("etcd compacted its history while the keys were being read; try again")]
     MissingRevision,
+    /// A write that gets this error can be retried, because it then chooses another ID.
+    #[error("the new lease's ID is already taken; nothing was changed")]
+    LeaseExists,
+    /// A write that gets this error can be retried, because it then gets a new lease.
+    #[error("the lease ended before the request arrived; nothing was changed")]
+    MissingLease,
     /// The database has reached its quota, and the write had no effect.
     #[error("{0}. Nothing was changed")]
     Full(String),
@@ -30,6 +36,11 @@ pub(in crate::etcd) enum ClientError {
     FullButMayBeStored(String),
     #[error("this request exceeds etcd's size limit (--max-request-bytes), so nothing was changed")]
     TooLarge,
+    #[error(
+        "this transaction has more conditions or changes than etcd allows (--max-txn-ops), so \
+         nothing was changed"
+    )]
+    TooManyOperations,
     #[error("this member is a learner, so it serves only stale reads")]
     Learner,
     #[error("{0}")]
@@ -52,7 +63,7 @@ impl From<ClientError> for CurlAnswer {
     fn from(error: ClientError) -> Self {
         let status = match error {
             ClientError::Denied(_) => 403,
-            ClientError::TooLarge => 413,
+            ClientError::TooLarge | ClientError::TooManyOperations => 413,
             ClientError::Unreadable(_) => 422,
             ClientError::Full(_) => 507,
             _ => 503,

@@ -107,7 +107,12 @@ impl Client {
             }
 
             match attempt(target).await {
-                Err(ClientError::NotSent(_) | ClientError::NoResponse(_)) => {}
+                Err(
+                    ClientError::NotSent(_)
+                    | ClientError::NoResponse(_)
+                    | ClientError::LeaseExists
+                    | ClientError::MissingLease,
+                ) => {}
                 result => return result,
             }
         }
@@ -154,7 +159,7 @@ impl Client {
     }
 
     /// Checks that the member reaches a majority, as `etcdctl endpoint health` does.
-    async fn check_majority(&self, target: &Target) -> Result<(), ClientError> {
+    pub(super) async fn check_majority(&self, target: &Target) -> Result<(), ClientError> {
         let body = json!({ "key": to_base64("health"), "count_only": true });
         match self.send(target, Access::Read, "kv/range", &body).await {
             // etcd checks permissions only after it has heard from a majority.
@@ -202,6 +207,7 @@ impl Client {
     ) -> Result<Value, ClientError> {
         self.send_raw(target, path, body)
             .await
+            .inspect(|response| self.notice_leases_in(response))
             .map_err(|error| self.classify_error(&error, access, target))
     }
 
@@ -231,15 +237,12 @@ impl Client {
         let failure = format!("at {}, {error}", target.node);
         match error {
             ApiError::Unreachable(_) => ClientError::NotSent(failure),
-            // The new lease's ID was taken, or it expired before its write arrived.
-            _ if error.reason_contains("lease already exists")
-                || error.reason_contains("requested lease not found") =>
-            {
-                ClientError::NotSent(failure)
-            }
+            _ if error.reason_contains("lease already exists") => ClientError::LeaseExists,
+            _ if error.reason_contains("requested lease not found") => ClientError::MissingLease,
             _ if error.reason_contains("for learner") => ClientError::Learner,
             _ if error.is_out_of_space() => ClientError::FullButMayBeStored(advice),
             _ if error.reason_contains("request is too large") => ClientError::TooLarge,
+            _ if error.reason_contains("too many operations") => ClientError::TooManyOperations,
             _ if error.reason_contains("permission denied") => ClientError::Denied(advice),
             _ if error.reason_contains("required revision") => ClientError::MissingRevision,
             _ if error.is_rejected_without_effect() => ClientError::Rejected(advice),

@@ -10,7 +10,7 @@ use kvorum_raft::store::Revision;
 use kvorum_script::{CurlAnswer, ListedEntry, Listing};
 use serde_json::{Value, json};
 
-use super::pair::{Pair, range_under, store_revision};
+use super::pair::{Pair, range_under, start_of, store_revision};
 use super::{Client, ClientError};
 use crate::etcd::api::{array_field, to_base64};
 
@@ -101,6 +101,12 @@ impl RevisionReader<'_> {
         after: &str,
         limit: usize,
     ) -> Result<Vec<Entry>, ClientError> {
+        // etcd would deny a limited user a range that starts after its end.
+        if after > prefix && !after.starts_with(prefix) {
+            self.fetch_page(start_of(&range_under(prefix))).await?;
+            return Ok(Vec::new());
+        }
+
         let mut keys: Vec<Entry> = Vec::new();
         loop {
             let last_key = keys.last().map_or(after, |entry| entry.key.as_str());

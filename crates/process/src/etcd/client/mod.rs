@@ -2,17 +2,20 @@
 //! which member is the leader and where each member listens.
 //!
 //! [`operations`] translates requests to etcd's API, with the help of [`txn`], [`leases`], and
-//! [`watches`]. [`failover`] chooses the member, [`listing`] reads many keys, and [`compaction`]
-//! drops etcd's history.
+//! [`watches`]. [`failover`] chooses the member, [`listing`] reads many keys, [`expiry`] deletes
+//! the keys whose time is up, and [`compaction`] drops etcd's history.
 
 mod compaction;
 mod error;
+mod expiry;
 mod failover;
 mod feeds;
 mod leases;
 mod listing;
 mod operations;
+mod own_lease;
 mod pair;
+mod schedule;
 mod txn;
 mod watches;
 
@@ -30,6 +33,7 @@ use tokio::sync::{RwLock, Semaphore};
 pub(super) use self::error::ClientError;
 use self::failover::Access;
 use self::feeds::Feeds;
+use self::schedule::Schedule;
 use self::watches::MAX_WATCHER_READS;
 use super::api::Api;
 use crate::live::{Journal, RequestRecorder, Response, outcome_without_response};
@@ -42,6 +46,7 @@ pub(super) struct Client {
     timeout: Duration,
     /// Listings share this lock, so that a compaction can't drop the revision that they read.
     compaction_lock: RwLock<()>,
+    schedule: Schedule,
     feeds: Feeds,
     watcher_reads: Semaphore,
 }
@@ -60,6 +65,7 @@ impl Client {
             requests,
             timeout,
             compaction_lock: RwLock::default(),
+            schedule: Schedule::default(),
             feeds: Feeds::default(),
             watcher_reads: Semaphore::new(MAX_WATCHER_READS),
         }

@@ -83,7 +83,7 @@ impl Client {
             Command::Txn(txn) => self.transact(txn, target).await,
             Command::Renew { key, revision } => self.renew(key, *revision, target).await,
             Command::Expire(_) => {
-                Err(ClientError::Rejected("etcd itself decides when a key expires".into()))
+                Err(ClientError::Rejected("the server decides when a key expires".into()))
             }
         }
     }

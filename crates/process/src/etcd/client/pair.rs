@@ -91,6 +91,12 @@ pub(super) fn range_under(prefix: &str) -> Value {
     json!({ "key": to_base64(start), "range_end": to_base64(end) })
 }
 
+/// A request for the store's revision that anyone who may read `range` is allowed to send. Unlike
+/// the range itself, it doesn't make etcd count many keys.
+pub(super) fn start_of(range: &Value) -> Value {
+    json!({ "key": range["key"], "count_only": true })
+}
+
 /// The revision of the whole store, as of a response.
 pub(super) fn store_revision(response: &Value) -> Revision {
     Revision(u64_field(&response["header"], "revision"))

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::failover::{Access, Target};
 use super::listing::VALUES_PER_PAGE;
 use super::operations::{delete_response, put_of};
+use super::own_lease::OwnLease;
 use super::pair::{Pair, range_of, store_revision};
 use super::{Client, ClientError};
 use crate::etcd::api::{array_field, to_base64};
@@ -24,7 +25,16 @@ impl Client {
         let leases = self.grant_leases(txn.changes(), target).await?;
         let new_leases = || leases.iter().flatten().copied();
 
-        let response = self.send(target, Access::Write, "kv/txn", &request(txn, &leases)).await;
+        // Only the old pairs tell us which leases are no longer needed, but they have to fit in the
+        // response, and the user may not be allowed to read them. Otherwise, those leases expire.
+        let wants_old_pairs = txn.changes().len() <= VALUES_PER_PAGE;
+        let body = request(txn, &leases, wants_old_pairs);
+        let mut response = self.send(target, Access::Write, "kv/txn", &body).await;
+        if wants_old_pairs && matches!(response, Err(ClientError::Denied(_))) {
+            let body = request(txn, &leases, false);
+            response = self.send(target, Access::Write, "kv/txn", &body).await;
+        }
+
         // If the write may have happened, revoking a lease could delete its key.
         if response.as_ref().is_err_and(ClientError::had_no_effect) {
             self.revoke_in_background(new_leases(), target);
@@ -37,26 +47,21 @@ impl Client {
         }
 
         self.revoke_replaced_leases(old_pairs(&response), target);
-        // The leases started before the write did, so restart them. The write has succeeded even if
-        // that fails, which usually means that there's a new leader, and it restarts them anyway.
-        join_all(new_leases().map(|lease| self.keep_alive(lease, target))).await;
+        join_all(new_leases().map(|lease| self.start_lifetime(lease, target))).await;
         Ok(success_response(txn, &response))
     }
 }
 
 /// Builds the transaction. `leases` has an element for each change.
-fn request(txn: &Txn, leases: &[Option<i64>]) -> Value {
-    // Only the old pairs tell us which leases are no longer needed, but they have to fit in the
-    // response. If they might not, those leases are left to expire.
-    let wants_old_pairs = txn.changes().len() <= VALUES_PER_PAGE;
-    let to_operation = |(change, lease): (&KeyChange, &Option<i64>)| {
+fn request(txn: &Txn, leases: &[Option<OwnLease>], wants_old_pairs: bool) -> Value {
+    let to_operation = |(change, lease): (&KeyChange, &Option<OwnLease>)| {
         let (name, mut operation) = match &change.value {
             Some(value) => ("requestPut", put_of(change.key.as_str(), value.as_str())),
             None => ("requestDeleteRange", range_of(&change.key)),
         };
         operation["prev_kv"] = wants_old_pairs.into();
         if let Some(lease) = lease {
-            operation["lease"] = lease.to_string().into();
+            operation["lease"] = lease.id().to_string().into();
         }
         json!({ name: operation })
     };
