@@ -3,8 +3,8 @@
 use std::process::Command;
 
 use base64ct::{Base64, Encoding};
-use serde_json::json;
-use test_server::Client;
+use serde_json::{Value, json};
+use test_server::{Client, Response};
 
 use crate::credentials::{permission, start_as_limited_user};
 use crate::revisions::{commit, entry, set, watch_during};
@@ -21,6 +21,13 @@ fn lease_count(server: &Server) -> usize {
 fn has_watches(member: &Member, count: usize) -> bool {
     let metrics = Client::new(member.address).fetch_ok("GET /metrics", "");
     metrics.lines().any(|line| line == format!("etcd_debugging_mvcc_watcher_total {count}"))
+}
+
+fn read_count(member: &Member) -> usize {
+    let metrics = Client::new(member.address).fetch_ok("GET /metrics", "");
+    let name = r#"grpc_server_started_total{grpc_method="Range""#;
+    let line = metrics.lines().find(|line| line.starts_with(name)).unwrap();
+    line.rsplit(' ').next().unwrap().parse().unwrap()
 }
 
 #[test]
@@ -79,6 +86,28 @@ fn watchers_share_one_etcd_watch_that_ends_when_they_disconnect() {
 
     drop(watchers);
     wait_until("the watch to end", || has_watches(&server.members[0], 0));
+}
+
+#[test]
+fn watchers_of_a_prefix_share_their_listings() {
+    const WATCHERS: usize = 200;
+    let server = Server::with_backend(Backend::RunningEtcd, 1);
+    let client = &mut server.client();
+    let seen = set(client, "key=p/a&value=1");
+    let reads_before = read_count(&server.members[0]);
+
+    let watchers = server.start_watchers(WATCHERS, &format!("prefix=p/&revision={seen}&wait=10m"));
+    wait_until("the watch to start", || has_watches(&server.members[0], 1));
+    let revision = set(client, "key=p/a&value=2");
+
+    let expected = json!({ "revision": revision, "entries": [entry("p/a", "2", revision)] });
+    for mut watcher in watchers {
+        let body = Response::read_from(&mut watcher).unwrap().into_text();
+        assert_eq!(body.parse::<Value>().unwrap(), expected);
+    }
+    // By itself, each watcher would need three reads.
+    let reads = read_count(&server.members[0]) - reads_before;
+    assert!(reads < 2 * WATCHERS, "{reads} reads");
 }
 
 #[test]

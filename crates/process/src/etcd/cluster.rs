@@ -262,7 +262,7 @@ impl LiveStore for Cluster {
     }
 
     fn watch(&self, watch: Watch) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(self.client.watch(watch))
+        Box::pin(async { Arc::unwrap_or_clone(self.client.watch(watch).await) })
     }
 
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {

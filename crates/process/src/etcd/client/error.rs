@@ -19,6 +19,8 @@ pub(in crate::etcd) enum ClientError {
     /// A write got no response. It must not be repeated.
     #[error("{0}: the write may or may not have happened, so read the key before you retry")]
     UnknownOutcome(String),
+    #[error("the server is still busy with the responses to other watches; try again later")]
+    TooManyWatchers,
     /// The member does not have the revision of a listing.
     #[error("etcd compacted its history while the keys were being read; try again")]
     MissingRevision,

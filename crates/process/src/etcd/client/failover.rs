@@ -54,6 +54,7 @@ impl Access {
 }
 
 /// Where to send one attempt at a request, and when to give up on it.
+#[derive(Clone)]
 pub(in crate::etcd) struct Target {
     pub(super) node: NodeId,
     /// If this is set, the attempt is abandoned once this node is no longer the leader.

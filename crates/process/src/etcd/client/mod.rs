@@ -16,6 +16,7 @@ mod operations;
 mod own_lease;
 mod pair;
 mod schedule;
+mod sharing;
 mod txn;
 mod watches;
 
@@ -28,13 +29,13 @@ use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Consistency, Operation};
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::format::TraceAnswer;
-use tokio::sync::{RwLock, Semaphore};
+use tokio::sync::RwLock;
 
 pub(super) use self::error::ClientError;
 use self::failover::Access;
 use self::feeds::Feeds;
 use self::schedule::Schedule;
-use self::watches::MAX_WATCHER_READS;
+use self::watches::Watchers;
 use super::api::Api;
 use crate::live::{Journal, RequestRecorder, Response, outcome_without_response};
 
@@ -48,7 +49,7 @@ pub(super) struct Client {
     compaction_lock: RwLock<()>,
     schedule: Schedule,
     feeds: Feeds,
-    watcher_reads: Semaphore,
+    watchers: Watchers,
 }
 
 impl Client {
@@ -67,7 +68,7 @@ impl Client {
             compaction_lock: RwLock::default(),
             schedule: Schedule::default(),
             feeds: Feeds::default(),
-            watcher_reads: Semaphore::new(MAX_WATCHER_READS),
+            watchers: Watchers::default(),
         }
     }
 

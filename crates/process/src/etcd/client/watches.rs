@@ -1,41 +1,65 @@
 //! Serves `/watch`, which reads, waits for a [feed](super::feeds) to report a later change, and
 //! then reads again. Every response comes from a linearizable read, never from one of etcd's events.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_determinism::time::Duration as Wait;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Key, Revision};
 use kvorum_script::{CurlAnswer, Listing, Watch, WatchTarget};
-use kvorum_sim::cluster::Operation;
 use serde_json::Value;
-use tokio::sync::SemaphorePermit;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::failover::{Access, Target};
-use super::operations::read_response;
-use super::pair::{Pair, range_of, range_under, store_revision};
+use super::pair::{Pair, range_of, range_under, start_of, store_revision};
+use super::sharing::{SharedReads, UnsentResponses};
 use super::{Client, ClientError};
 
 /// One write can wake thousands of watchers, so only this many read from etcd at a time. Otherwise,
 /// they would hold up the other requests.
-pub(super) const MAX_WATCHER_READS: usize = 16;
+const MAX_WATCHER_READS: usize = 16;
 
 /// The pause after a feed has ended, so that a member that rejects every watch isn't flooded.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
+/// What all the watchers have in common.
+pub(super) struct Watchers {
+    turns: Semaphore,
+    reads: SharedReads<Result<(Arc<Value>, Target), ClientError>>,
+    listings: SharedReads<Result<Arc<CurlAnswer>, ClientError>>,
+    responses: UnsentResponses,
+}
+
+impl Default for Watchers {
+    fn default() -> Self {
+        Self {
+            turns: Semaphore::new(MAX_WATCHER_READS),
+            reads: SharedReads::default(),
+            listings: SharedReads::default(),
+            responses: UnsentResponses::default(),
+        }
+    }
+}
+
 impl Client {
-    pub(in crate::etcd) async fn watch(&self, watch: Watch) -> CurlAnswer {
+    pub(in crate::etcd) async fn watch(&self, watch: Watch) -> Arc<CurlAnswer> {
         let Watch { target, seen, wait } = watch;
         let result = match target {
             WatchTarget::Key(key) => {
                 let range = self.watch_key(&key, seen, wait, None).await;
-                let response = range.and_then(|range| read_response(&range));
-                response.map(|response| response.to_http(&Operation::Watch { key, seen, wait }))
+                range.and_then(|range| self.respond_with_key(&key, Pair::in_range(&range)))
             }
             WatchTarget::Prefix(prefix) => self.watch_prefix(&prefix, seen, wait).await,
         };
-        result.unwrap_or_else(CurlAnswer::from)
+        result.unwrap_or_else(|error| Arc::new(error.into()))
+    }
+
+    fn respond_with_key(&self, key: &Key, pair: Pair<'_>) -> Result<Arc<CurlAnswer>, ClientError> {
+        let value = pair.recorded_value()?;
+        let response = CurlAnswer::watched_key(key, value.as_deref(), pair.revision());
+        self.watchers.responses.share(response)
     }
 
     /// Returns etcd's response to a read of `key`, once its revision isn't `seen` or `wait` is over.
@@ -45,7 +69,7 @@ impl Client {
         mut seen: Option<Revision>,
         wait: Wait,
         via: Option<NodeId>,
-    ) -> Result<Value, ClientError> {
+    ) -> Result<Arc<Value>, ClientError> {
         let deadline = deadline_after(wait);
         let range = range_of(key);
         loop {
@@ -55,7 +79,11 @@ impl Client {
             if *seen.get_or_insert(revision) != revision || is_last_read {
                 return Ok(response);
             }
-            self.wait_for_change(&range, store_revision(&response), member, deadline).await;
+
+            // Don't hold on to the value while waiting.
+            let current = store_revision(&response);
+            drop(response);
+            self.wait_for_change(&range, current, member, deadline).await;
         }
     }
 
@@ -64,13 +92,11 @@ impl Client {
         prefix: &str,
         seen: Option<Revision>,
         wait: Wait,
-    ) -> Result<CurlAnswer, ClientError> {
+    ) -> Result<Arc<CurlAnswer>, ClientError> {
         let deadline = deadline_after(wait);
         let range = range_under(prefix);
 
-        // We only need the store's revision, so don't make etcd count the whole range.
-        let first_key = serde_json::json!({ "key": range["key"], "count_only": true });
-        let (response, member) = self.read_for_watcher(&first_key, None).await?;
+        let (response, member) = self.read_for_watcher(&start_of(&range), None).await?;
         let current = store_revision(&response);
 
         // Any other revision isn't from this store, or is from before a backup was restored.
@@ -79,8 +105,12 @@ impl Client {
             self.wait_for_change(&range, seen, member, deadline).await;
         }
 
-        let _turn = self.watcher_turn().await?;
-        self.list(&Listing::entries_under(prefix)).await
+        let listing = Listing::entries_under(prefix);
+        let list = || async {
+            let _turn = self.watcher_turn().await?;
+            self.watchers.responses.share(self.list(&listing).await?)
+        };
+        self.watchers.listings.read(&format!("{listing:?}"), list).await
     }
 
     /// Reads `range`, and also returns the member that responded.
@@ -88,22 +118,23 @@ impl Client {
         &self,
         range: &Value,
         via: Option<NodeId>,
-    ) -> Result<(Value, Target), ClientError> {
-        let _turn = self.watcher_turn().await?;
+    ) -> Result<(Arc<Value>, Target), ClientError> {
         let attempt = |target| async move {
-            Ok((self.send(&target, Access::Read, "kv/range", range).await?, target))
+            Ok((Arc::new(self.send(&target, Access::Read, "kv/range", range).await?), target))
         };
-        match via {
-            Some(node) => attempt(self.fixed_target(node)).await,
-            None => self.with_failover(Access::Read, attempt).await,
-        }
+        let read = || async {
+            let _turn = self.watcher_turn().await?;
+            match via {
+                Some(node) => attempt(self.fixed_target(node)).await,
+                None => self.with_failover(Access::Read, attempt).await,
+            }
+        };
+        self.watchers.reads.read(&format!("{range} via {via:?}"), read).await
     }
 
     async fn watcher_turn(&self) -> Result<SemaphorePermit<'_>, ClientError> {
-        let turn = timeout(self.timeout, self.watcher_reads.acquire()).await;
-        turn.ok().and_then(Result::ok).ok_or_else(|| {
-            ClientError::NoResponse("etcd didn't respond to the other watchers in time".into())
-        })
+        let turn = timeout(self.timeout, self.watchers.turns.acquire()).await;
+        turn.ok().and_then(Result::ok).ok_or(ClientError::TooManyWatchers)
     }
 
     /// Waits until a key in `range` changes after `seen`, or until the deadline. It returns sooner
