@@ -181,7 +181,8 @@ proptest! {
 /// and choices look like spreadsheet formulas.
 fn host_view(number: u32, answered: usize, tally: Option<[u32; 2]>) -> HostView {
     let person = Person { client: None, name: "Ada".into(), is_here: true, has_answered: true };
-    let mut view = HostView { people: vec![person; answered], ..HostView::default() };
+    let votes = tally.unwrap_or([answered as u32, 0]).to_vec();
+    let mut view = HostView { people: vec![person; answered], votes, ..HostView::default() };
     view.class.question = Some(ClassQuestion {
         number,
         text: "=1+1, or \"what\"?".to_string(),
@@ -217,8 +218,8 @@ fn the_csv_has_the_latest_tally_of_each_answered_question_with_formulas_escaped(
             ["asked", "number", "question", "answer", "right", "votes", "answered"],
             ["first", "1", text, "'@n1", "false", "1", "3"],
             ["first", "1", text, "-1", "true", "2", "3"],
-            ["another class", "1", text, "'@n1", "", "", "2"],
-            ["another class", "1", text, "-1", "", "", "2"],
+            ["another class", "1", text, "'@n1", "", "2", "2"],
+            ["another class", "1", text, "-1", "", "0", "2"],
         ]
     );
 }

@@ -21,7 +21,7 @@ struct Tally {
     class: u64,
     /// The date and time of the first answer, formatted for display.
     asked: String,
-    /// The question as it was last seen. It has counts only if the host revealed the answers.
+    /// The question as it was last seen, with its votes.
     question: ClassQuestion,
     /// How many people answered.
     answered: usize,
@@ -48,7 +48,9 @@ impl Tallies {
     /// Records or updates the answers to a class's current question, once there are any. `now` is
     /// the date and time to show.
     pub fn note(&mut self, class: u64, view: &HostView, now: &str) {
-        let Some(question) = view.class.question.clone() else { return };
+        let Some(mut question) = view.class.question.clone() else { return };
+        // The host may end the class or remove the question without ever revealing the votes.
+        question.tally.get_or_insert_with(|| view.votes.clone());
         let (_, answered) = view.counts();
 
         if let Some(last) = self.0.last_mut()

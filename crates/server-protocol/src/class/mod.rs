@@ -83,6 +83,10 @@ pub struct HostView {
     pub addresses: Vec<String>,
     pub people: Vec<Person>,
     pub class: ClassView,
+    /// The votes for each choice of the current question, even before they're revealed. They're
+    /// only for saving, because the room may be able to see the host's screen.
+    #[serde(default)]
+    pub votes: Vec<u32>,
     pub has_ended: bool,
 }
 

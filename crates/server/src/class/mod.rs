@@ -391,14 +391,19 @@ impl Class {
         let mut question = question.clone();
 
         if *is_revealed {
-            let choices = 0..question.choices.len();
-            question.tally = Some(choices.map(|choice| self.count_answers(choice)).collect());
+            question.tally = Some(self.votes());
         } else {
             question.tally = None;
             question.right = None;
             question.because = None;
         }
         Some(question)
+    }
+
+    /// Counts the votes for each choice of the current question.
+    fn votes(&self) -> Vec<u32> {
+        let choices = self.question.as_ref().map_or(0, |(question, _)| question.choices.len());
+        (0..choices).map(|choice| self.count_answers(choice)).collect()
     }
 
     /// Counts the participants who picked this choice for the current question.
@@ -420,6 +425,7 @@ impl Class {
             addresses: self.addresses.clone(),
             people: people.collect(),
             class: self.view(),
+            votes: self.votes(),
             has_ended: self.is_over,
         }
     }

@@ -92,6 +92,11 @@ fn answers_are_hidden_until_they_are_revealed() {
     class.record_answer("c", 2, 0);
     class.apply_command(Command::Right { choice: 1, because: None });
     assert_eq!(class.host_view().counts(), (3, 1), "three people, one answer");
+    assert_eq!(
+        class.host_view().votes,
+        [0, 1],
+        "the host saves the votes even if they stay hidden"
+    );
     let question = class.view().question.unwrap();
     assert_eq!((question.tally, question.right), (None, None));
 
