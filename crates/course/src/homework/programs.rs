@@ -56,7 +56,5 @@ pub(super) fn carrier_run(program: Option<&ExerciseProgram>) -> Bookmark {
     });
     let cluster_config = ClusterConfig { nodes, seed: 0 };
     let recording = Recording { cluster_config, actions: load.into_iter().collect() };
-
-    // It names no simulation version, so that a teacher with an earlier release can read it too.
-    Bookmark { simulation_version: None, ..Bookmark::new(recording, Instant::default()) }
+    Bookmark::new(recording, Instant::default())
 }
