@@ -18,7 +18,7 @@ use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
 async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            // The teacher assigns two challenges and locks their solutions.
+            // The teacher assigns two challenges, whose solutions are locked by default.
             open_from_lessons_dialog(page, "Make an assignment").await?;
             page.set_checked("One copy is not enough", true).await?;
             page.set_checked("Two nodes believe they lead", true).await?;
@@ -26,7 +26,6 @@ async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() ->
             let total_minutes = minutes("one-copy") + minutes("two-believe");
             page.wait_for_text(&format!("2 parts selected (about {total_minutes} minutes)"))
                 .await?;
-            page.set_checked("Lock the solutions", true).await?;
             let is_locked = |link: &str| {
                 link.contains("#assignment=")
                     && Assignment::parse(link).is_ok_and(|parsed| parsed.locks_solutions)

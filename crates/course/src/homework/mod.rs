@@ -236,6 +236,12 @@ impl Part {
 }
 
 impl Assignment {
+    /// Creates an assignment to hand out. Its solutions are locked, because a copy of one would earn
+    /// full points.
+    pub fn new(title: String, parts: Vec<Part>) -> Self {
+        Self { title, note: String::new(), parts, locks_solutions: true }
+    }
+
     /// Returns the index of the part with this ID.
     pub fn place_of(&self, id: &Slug) -> Option<usize> {
         let has_id = |part: &Part| match part {

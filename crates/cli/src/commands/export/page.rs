@@ -104,7 +104,7 @@ fn course_file_content(text: &str) -> Result<Content> {
     // A challenge becomes an assignment with one part, so that students can submit their work.
     if let CourseFile::Challenge(_) = file {
         let parts = vec![Part::Own(text.to_string())];
-        return Ok(assignment_content(Assignment { title, parts, ..Assignment::default() }));
+        return Ok(assignment_content(Assignment::new(title, parts)));
     }
 
     let walkthrough = Walkthrough::parse(text)?.without_notes();

@@ -36,7 +36,7 @@ pub(crate) fn NewAssignmentDialog(props: &PersistentDialogProps) -> Html {
         note: use_state_eq(String::new),
         parts: use_state(Vec::new),
         practice: use_state_eq(PracticeSetForm::default),
-        locks_solutions: use_state_eq(|| false),
+        locks_solutions: use_state_eq(|| true),
     };
     let walkthroughs = use_memo(props.opening, |opening| {
         let saved =

@@ -431,7 +431,7 @@ fn finished_challenge(session: &Session, challenge: &Rc<Challenge>) -> Html {
     let actions = counted(challenge.par as u64, "action", "actions");
 
     let parts = vec![Part::Own(challenge.text.clone())];
-    let assignment = Assignment { title: title.clone(), parts, ..Assignment::default() };
+    let assignment = Assignment::new(title.clone(), parts);
     let target = format!("#{}", assignment.to_fragment());
     let audience = Audience::Anybody { title: title.clone() };
 
