@@ -62,7 +62,7 @@ fn grade_out_of_100(options: &str) -> Report {
 fn grades_are_scaled_to_the_columns_maximum() {
     let report = grade_out_of_100("");
 
-    assert_eq!(report.column("Grade"), ["94", "81.5"]);
+    assert_eq!(report.column("Grade"), ["93.75", "81.25"]);
     expect![[r#"
         Entered 2 grades under “Grade”, scaled from a total of 2 to 100.
     "#]]
@@ -93,12 +93,30 @@ fn the_teachers_own_grades_and_feedback_stay_out_of_the_upload() {
     );
     expect![[r#"
         Inés Åkesson-Dvořák (11) earned 1.88, but keeps the grade of 1.00 in row 2.
-        Kept 1 grade that you had already given.
+        Kept 1 grade that the sheet already had.
         No grade was entered for 1 student in the sheet.
         The new file leaves out what your sheet has in rows 2 and 4. If you typed that in yourself, enter it in Moodle.
         To replace the grades that are already in the sheet, add --replace-grades.
         Entered 1 grade under “Grade”.
     "#]].assert_eq(&report.messages);
+}
+
+#[test]
+fn canvass_zero_for_late_work_needs_a_decision() {
+    let command = "--sheet canvas-automatic-zero.csv canvas.zip";
+
+    let report = grade(command);
+    assert_eq!((report.status, &*report.sheet), (Some(2), ""));
+    expect![[r#"
+        error: The sheet has a 0 for Sample, Sam in row 4. Canvas can give a 0 automatically when work is missing, and it stays even if the work comes in later. Add --replace-zeros to enter what they earned, or --keep-zeros.
+    "#]].assert_eq(&report.messages);
+
+    assert_eq!(grade(&format!("{command} --replace-zeros")).sheet, CANVAS_UPLOAD);
+    assert_eq!(grade(&format!("{command} --replace-grades")).sheet, CANVAS_UPLOAD);
+
+    let kept = grade(&format!("{command} --keep-zeros"));
+    assert_eq!(kept.column("ID"), ["", "11"]);
+    assert!(kept.messages.contains("submitted late"), "{}", kept.messages);
 }
 
 #[test]

@@ -87,7 +87,7 @@ impl Gradebook {
             scores[&task.id] = json!({
                 "correct": score.correct,
                 "problems": score.problems,
-                "points": score.share_of(self.point_values.of(&task.id)).to_json(),
+                "points": score.share_of(self.point_values.of(&task.id)).rounded().to_json(),
             });
         }
         scores

@@ -10,7 +10,7 @@ use crate::grading::submissions::account::Account;
 use crate::grading::submissions::graded::GradedSubmission;
 use crate::grading::submissions::identity::Identity;
 use crate::grading::submissions::roster::RosterEntry;
-use crate::grading::submissions::score::{PointValues, Points, Score};
+use crate::grading::submissions::score::{ExactPoints, PointValues, Points, Score};
 use crate::grading::tasks::Task;
 
 /// A student's results. Only their best submission for each task counts toward the totals.
@@ -40,6 +40,8 @@ pub struct Student {
     pub flagged: Vec<String>,
     pub remarks: Vec<String>,
 
+    /// What [`Self::points`] was rounded from.
+    pub(super) exact_points: ExactPoints,
     /// The remarks that are important enough to be repeated as warnings.
     pub(super) urgent_remarks: Vec<String>,
     /// The Moodle or Canvas accounts that the student's submissions came from.
@@ -104,6 +106,9 @@ impl Student {
         let best_per_task = || best.iter().map(|best| best.map(|(index, _)| &graded[index]));
         let best_work = || best_per_task().flatten();
 
+        let exact_points: ExactPoints =
+            best_work().map(|submission| submission.exact_points(values)).sum();
+
         // The student's browser reports these numbers, so they could be large enough to overflow.
         let minutes = best_work()
             .filter_map(|submission| submission.minutes)
@@ -132,7 +137,8 @@ impl Student {
             scores: best_per_task().map(|submission| submission?.score()).collect(),
 
             passed: best_work().filter(|submission| submission.passed()).count(),
-            points: best_work().map(|submission| submission.points(values)).sum(),
+            points: exact_points.rounded(),
+            exact_points,
             minutes,
             hints,
             others: work().filter(matches_no_task).count(),

@@ -7,6 +7,7 @@ use clap::Args;
 use kvorum_course::{FillOptions, GradeSheet, Gradebook, Scaling, ScalingQuestion, SheetError};
 use kvorum_script::text::InvalidText;
 
+use super::table::printable;
 use super::warn;
 use crate::files;
 
@@ -29,6 +30,12 @@ pub(super) struct SheetArgs {
     /// Replace the grades that are already in the sheet
     #[arg(long, requires = "sheet")]
     replace_grades: bool,
+    /// Replace only the zeros that Canvas may have given automatically to late work
+    #[arg(long, requires = "sheet")]
+    replace_zeros: bool,
+    /// Keep the zeros that Canvas may have given automatically to late work
+    #[arg(long, requires = "sheet", conflicts_with = "replace_zeros")]
+    keep_zeros: bool,
 }
 
 impl SheetArgs {
@@ -38,7 +45,12 @@ impl SheetArgs {
             (_, true) => Some(Scaling::Unscaled),
             _ => None,
         };
-        FillOptions { scaling, replaces_grades: self.replace_grades }
+        let replaces_zeros = if self.keep_zeros {
+            Some(false)
+        } else {
+            (self.replace_zeros || self.replace_grades).then_some(true)
+        };
+        FillOptions { scaling, replaces_grades: self.replace_grades, replaces_zeros }
     }
 }
 
@@ -78,6 +90,15 @@ impl TargetSheet {
             .sheet
             .fill(gradebook, &self.column, self.options)
             .map_err(|error| self.with_advice(&error))?;
+
+        if let Some(question) = &filled.zero_question
+            && self.options.replaces_zeros.is_none()
+        {
+            bail!(
+                "{} Add --replace-zeros to enter what they earned, or --keep-zeros.",
+                printable(question)
+            );
+        }
 
         for warning in &filled.warnings {
             warn(warning);

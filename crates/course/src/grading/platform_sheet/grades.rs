@@ -13,7 +13,7 @@ use super::matching::{RowFinder, RowMatch};
 use super::numbers::{is_number, parse_points};
 use super::rows::row_list;
 use super::scaling::Scale;
-use super::{GradeSheet, NO_VALUE, Platform};
+use super::{FillOptions, GradeSheet, NO_VALUE, Platform};
 use crate::csv_table::CsvStyle;
 use crate::grading::gradebook::Gradebook;
 use crate::grading::student::Student;
@@ -38,6 +38,7 @@ enum Outcome<'a> {
     /// Text such as Canvas's "EX" for an excused student is the teacher's own decision.
     KeptText(&'a str),
     Locked,
+    AwaitsMarkers,
     AboveMaximum,
 }
 
@@ -47,7 +48,7 @@ pub(super) struct NewGrades<'a> {
     sheet: &'a GradeSheet,
     column: &'a GradeColumn,
     scale: Option<Scale>,
-    replaces_grades: bool,
+    options: FillOptions,
     style: CsvStyle,
 
     /// The new text for each grade that the upload will change, keyed by its row's index.
@@ -56,7 +57,10 @@ pub(super) struct NewGrades<'a> {
     already_right: BTreeSet<usize>,
     /// The indexes of the rows whose different grade stays.
     kept: BTreeSet<usize>,
-    replaced_count: usize,
+    /// The number of grades that depend on [`FillOptions::replaces_grades`].
+    pub(super) differing_count: usize,
+    /// The students whose grades depend on [`FillOptions::replaces_zeros`] instead.
+    automatic_zeros: Vec<&'a SheetStudent>,
     /// The numbers of the rows with a new grade of 0 that Moodle may skip.
     zero_rows: Vec<usize>,
     pub(super) warnings: Vec<String>,
@@ -69,18 +73,19 @@ impl<'a> NewGrades<'a> {
         column: &'a GradeColumn,
         gradebook: &Gradebook,
         scale: Option<Scale>,
-        replaces_grades: bool,
+        options: FillOptions,
     ) -> Self {
         let mut grades = Self {
             sheet,
             column,
             scale,
-            replaces_grades,
+            options,
             style: CsvStyle { decimal_comma: sheet.uses_decimal_comma(), delimiter: None },
             new_cells: BTreeMap::new(),
             already_right: BTreeSet::new(),
             kept: BTreeSet::new(),
-            replaced_count: 0,
+            differing_count: 0,
+            automatic_zeros: Vec::new(),
             zero_rows: Vec::new(),
             warnings: sheet.layout.warnings.clone(),
         };
@@ -116,8 +121,16 @@ impl<'a> NewGrades<'a> {
         self.new_cells.len() - self.zero_rows.len()
     }
 
-    pub(super) fn differing_count(&self) -> usize {
-        self.kept.len() + self.replaced_count
+    pub(super) fn zero_question(&self) -> Option<String> {
+        if self.automatic_zeros.is_empty() {
+            return None;
+        }
+
+        let students = and_list(self.automatic_zeros.iter().copied().map(describe_student));
+        Some(format!(
+            "The sheet has a 0 for {students}. Canvas can give a 0 automatically when work is \
+             missing, and it stays even if the work comes in later."
+        ))
     }
 
     pub(super) fn summary(&self) -> String {
@@ -129,7 +142,7 @@ impl<'a> NewGrades<'a> {
     }
 
     fn grade_of(&self, submitter: &Student) -> Points {
-        self.scale.map_or(submitter.points, |scale| scale.apply(submitter.points))
+        self.scale.map_or(submitter.points, |scale| scale.apply(submitter.exact_points))
     }
 
     /// Whether the row ends up with the grade that Kvorum calculated.
@@ -172,7 +185,7 @@ impl<'a> NewGrades<'a> {
 
     /// Enters the grade of one student or group in each of their rows that can take it, and warns
     /// about anything unusual.
-    fn enter(&mut self, submitter: &Student, students: &[&SheetStudent]) {
+    fn enter(&mut self, submitter: &Student, students: &[&'a SheetStudent]) {
         let subject = format!("{} in {}", submitter_label(submitter), describe_rows(students));
         if !submitter.has_graded_work {
             let warning =
@@ -185,21 +198,7 @@ impl<'a> NewGrades<'a> {
         let grade = self.style.format_number(points);
         let mut by_outcome: BTreeMap<Outcome, Vec<&SheetStudent>> = BTreeMap::new();
         for &student in students {
-            let outcome = self.outcome(student, points);
-            match outcome {
-                Outcome::Entered => self.set_grade(student, points),
-                Outcome::Replaced { .. } => {
-                    self.set_grade(student, points);
-                    self.replaced_count += 1;
-                }
-                Outcome::Kept { .. } => {
-                    self.kept.insert(student.row);
-                }
-                Outcome::AlreadyRight => {
-                    self.already_right.insert(student.row);
-                }
-                Outcome::KeptText(_) | Outcome::Locked | Outcome::AboveMaximum => {}
-            }
+            let outcome = self.enter_in_row(submitter, student, points);
             by_outcome.entry(outcome).or_default().push(student);
         }
 
@@ -212,17 +211,62 @@ impl<'a> NewGrades<'a> {
             ));
         }
 
-        // The remaining warnings are about the grade, so they only matter if some row has it.
-        if !students.iter().any(|student| self.is_graded(student)) {
-            return;
-        }
-        if !submitter.flagged.is_empty() {
+        if !submitter.flagged.is_empty() && students.iter().any(|student| self.is_graded(student)) {
             let warning = format!("The grade for {subject} doesn't include a flagged submission.");
             self.warnings.push(warning);
         }
         if submitter.is_late {
-            self.warnings.push(format!("{subject} submitted late. No points were deducted."));
+            self.warnings.push(format!(
+                "{subject} submitted late. Kvorum doesn't lower the grade for that, but {} may \
+                 apply your late policy.",
+                self.sheet.platform()
+            ));
         }
+    }
+
+    fn enter_in_row(
+        &mut self,
+        submitter: &Student,
+        student: &'a SheetStudent,
+        points: Points,
+    ) -> Outcome<'a> {
+        let is_automatic_zero = self.may_be_automatic_zero(submitter, student);
+        let replaces = if is_automatic_zero {
+            self.options.replaces_zeros == Some(true)
+        } else {
+            self.options.replaces_grades
+        };
+
+        let outcome = self.outcome(student, points, replaces);
+        match outcome {
+            Outcome::Entered | Outcome::Replaced { .. } => self.set_grade(student, points),
+            Outcome::Kept { .. } => {
+                self.kept.insert(student.row);
+            }
+            Outcome::AlreadyRight => {
+                self.already_right.insert(student.row);
+            }
+            Outcome::KeptText(_)
+            | Outcome::Locked
+            | Outcome::AwaitsMarkers
+            | Outcome::AboveMaximum => {}
+        }
+
+        let differs = matches!(outcome, Outcome::Replaced { .. } | Outcome::Kept { .. });
+        if differs && is_automatic_zero {
+            self.automatic_zeros.push(student);
+        } else if differs {
+            self.differing_count += 1;
+        }
+        outcome
+    }
+
+    /// Whether the row's grade may come from Canvas's policy for missing work. A file from Canvas
+    /// shows whether the work was late, whereas work that arrived in another way may have been.
+    fn may_be_automatic_zero(&self, submitter: &Student, student: &SheetStudent) -> bool {
+        self.sheet.platform() == Platform::Canvas
+            && (submitter.is_late || submitter.accounts.is_empty())
+            && parse_points(self.old_grade(student)) == Some(Points::ZERO)
     }
 
     fn set_grade(&mut self, student: &SheetStudent, points: Points) {
@@ -236,7 +280,7 @@ impl<'a> NewGrades<'a> {
     }
 
     /// Decides whether `points` can be entered in the student's row.
-    fn outcome(&self, student: &SheetStudent, points: Points) -> Outcome<'a> {
+    fn outcome(&self, student: &SheetStudent, points: Points, replaces: bool) -> Outcome<'a> {
         let old = self.old_grade(student);
         if !old.is_empty() && !is_number(old) {
             return Outcome::KeptText(old);
@@ -246,6 +290,9 @@ impl<'a> NewGrades<'a> {
         }
         if student.is_locked {
             return Outcome::Locked;
+        }
+        if student.awaits_markers {
+            return Outcome::AwaitsMarkers;
         }
 
         // Canvas allows extra credit, but Moodle silently skips the row.
@@ -257,7 +304,7 @@ impl<'a> NewGrades<'a> {
 
         if old.is_empty() {
             Outcome::Entered
-        } else if self.replaces_grades {
+        } else if replaces {
             Outcome::Replaced { old }
         } else {
             Outcome::Kept { old }
@@ -273,7 +320,7 @@ impl<'a> NewGrades<'a> {
 
         if !self.kept.is_empty() {
             let grades = counted(self.kept.len() as u64, "grade", "grades");
-            self.warnings.push(format!("Kept {grades} that you had already given."));
+            self.warnings.push(format!("Kept {grades} that the sheet already had."));
         }
 
         let without_our_grade =
@@ -313,11 +360,7 @@ impl<'a> NewGrades<'a> {
         self.zero_rows.sort_unstable();
         let students = self.sheet.layout.students.iter();
         let zeros = students.filter(|row| self.zero_rows.binary_search(&row.row_number).is_ok());
-        let describe = |student: &SheetStudent| match &*student.name {
-            "" => format!("participant {} in row {}", student.id, student.row_number),
-            name => format!("{name} in row {}", student.row_number),
-        };
-        let zeros: Vec<String> = zeros.map(describe).collect();
+        let zeros: Vec<String> = zeros.map(describe_student).collect();
 
         self.warnings.push(format!(
             "Recent versions of Moodle skip a grade of 0, so enter it by hand for {}.",
@@ -362,6 +405,10 @@ impl Outcome<'_> {
             Self::Locked => format!(
                 "{earned}, but Moodle has locked the grade in {rows}, so it wasn't entered."
             ),
+            Self::AwaitsMarkers => format!(
+                "{earned}, but Moodle accepts no grade in {rows} until all the markers have given \
+                 their marks, so it wasn't entered."
+            ),
             Self::AboveMaximum => {
                 format!("{earned}, which is above the maximum, so nothing was entered in {rows}.")
             }
@@ -395,6 +442,13 @@ fn match_warning(submitter: &Student, found: &RowMatch, grade: &str) -> Option<S
         }
         RowMatch::Missing => format!("{label} isn't in the sheet, {not_entered}."),
     })
+}
+
+fn describe_student(student: &SheetStudent) -> String {
+    match &*student.name {
+        "" => format!("participant {} in row {}", student.id, student.row_number),
+        name => format!("{name} in row {}", student.row_number),
+    }
 }
 
 fn describe_rows(students: &[&SheetStudent]) -> String {

@@ -35,6 +35,8 @@ pub(super) struct SheetStudent {
     pub(super) details: Vec<String>,
     /// Whether Moodle ignores any change to the grade.
     pub(super) is_locked: bool,
+    /// Whether Moodle ignores the grade because some of several markers haven't given a mark.
+    pub(super) awaits_markers: bool,
     /// Whether Moodle has an earlier grade or earlier feedback.
     pub(super) was_graded: bool,
 }

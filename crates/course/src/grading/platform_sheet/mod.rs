@@ -150,6 +150,8 @@ pub struct FillOptions {
     pub scaling: Option<Scaling>,
     /// Whether to replace the grades in the sheet that differ from Kvorum's.
     pub replaces_grades: bool,
+    /// The answer to [`FilledSheet::zero_question`]. Until there is one, the zeros stay.
+    pub replaces_zeros: Option<bool>,
 }
 
 /// A [`GradeSheet`] with the grades entered, ready to upload.
@@ -161,6 +163,9 @@ pub struct FilledSheet {
     /// The number of grades in the sheet that differ from Kvorum's and could be replaced, whether or
     /// not they were.
     pub differing_grades: usize,
+    /// Names the students whose 0 may be Canvas's automatic grade for missing work, if there are
+    /// any. The teacher has to decide about them, because the sheet doesn't say who gave a grade.
+    pub zero_question: Option<String>,
     /// Says how many grades were entered, and how they were scaled.
     pub summary: String,
     /// What the teacher should check before uploading the sheet.
@@ -247,7 +252,7 @@ impl GradeSheet {
         }
         let scale = Scale::choose(gradebook, parse_points(&column.maximum), options.scaling)
             .map_err(SheetError::UnclearScaling)?;
-        let grades = NewGrades::new(self, column, gradebook, scale, options.replaces_grades);
+        let grades = NewGrades::new(self, column, gradebook, scale, options);
 
         let mut columns = self.layout.kept_columns.clone();
         columns.push(column.index);
@@ -257,7 +262,8 @@ impl GradeSheet {
         Ok(FilledSheet {
             text: self.write(&self.rows_to_upload(column, &grades), &columns),
             changed_grades: grades.entered_count(),
-            differing_grades: grades.differing_count(),
+            differing_grades: grades.differing_count,
+            zero_question: grades.zero_question(),
             summary: grades.summary(),
             warnings: grades.warnings,
         })

@@ -54,15 +54,20 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     let date_column = *date_columns.last().ok_or(SheetError::NoGradingDate)?;
     let header = &rows[0];
 
-    // An anonymous worksheet has only the identifier and the status before the grade.
-    let has_names = grade_column > MIN_GRADE_COLUMN;
+    // An anonymous worksheet has only the identifier and the status before the marks and the grade.
+    let marker_columns = first_marker_column(header, grade_column)..grade_column;
+    let has_names = marker_columns.start > MIN_GRADE_COLUMN;
     for student in &mut students {
         let row = &rows[student.row];
         if has_names {
             student.name = row.cell(1).to_string();
-            student.details = row.cells[2..first_marker_column(header, grade_column)].to_vec();
+            student.details = row.cells[2..marker_columns.start].to_vec();
         }
         student.is_locked = is_locked(row, grade_column);
+
+        // This follows `grading_restricted` in `mod/assign/locallib.php`.
+        student.awaits_markers = marker_columns.len() > 1
+            && !marker_columns.clone().all(|column| is_number(row.cell(column)));
 
         // The feedback follows the date.
         student.was_graded =

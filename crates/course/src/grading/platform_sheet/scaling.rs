@@ -7,7 +7,7 @@
 use std::fmt;
 
 use crate::grading::gradebook::Gradebook;
-use crate::grading::submissions::score::Points;
+use crate::grading::submissions::score::{ExactPoints, Points};
 
 /// The teacher's answer to a [`ScalingQuestion`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +103,7 @@ impl Scale {
         Ok(maximum.filter(|maximum| *maximum != total).map(|maximum| Self { total, maximum }))
     }
 
-    pub(super) fn apply(self, points: Points) -> Points {
-        points.scaled(self.total, self.maximum).unwrap_or(points)
+    pub(super) fn apply(self, points: ExactPoints) -> Points {
+        points.scaled(self.total, self.maximum)
     }
 }

@@ -8,7 +8,7 @@ use kvorum_playground::Bookmark;
 use crate::grading::submissions::NoAnswer;
 use crate::grading::submissions::account::Account;
 use crate::grading::submissions::practice::{Authorship, PracticeResult};
-use crate::grading::submissions::score::{PointValues, Points, Score};
+use crate::grading::submissions::score::{ExactPoints, PointValues, Points, Score};
 use crate::grading::submissions::sender::Sender;
 use crate::homework::BadHomework;
 use crate::homework::practice::AssignedSet;
@@ -270,11 +270,15 @@ impl GradedSubmission {
 
     /// Returns the points that this submission earns. Only practice sets get partial credit.
     pub fn points(&self, values: &PointValues) -> Points {
+        self.exact_points(values).rounded()
+    }
+
+    pub(crate) fn exact_points(&self, values: &PointValues) -> ExactPoints {
         let full_credit = values.of(&self.task);
         match self.score() {
             Some(score) => score.share_of(full_credit),
-            None if self.passed() => full_credit,
-            None => Points::ZERO,
+            None if self.passed() => full_credit.into(),
+            None => ExactPoints::default(),
         }
     }
 

@@ -38,10 +38,10 @@ impl Score {
         }
     }
 
-    /// Returns the partial credit for this score, rounded to the nearest hundredth.
-    pub(crate) fn share_of(self, full_credit: Points) -> Points {
-        let problems = u64::from(self.problems);
-        Points((full_credit.0 * u64::from(self.correct) + problems / 2) / problems)
+    /// Returns the partial credit for this score.
+    pub(crate) fn share_of(self, full_credit: Points) -> ExactPoints {
+        let per_problem = ExactPoints::from(full_credit).0 / u128::from(self.problems);
+        ExactPoints(per_problem * u128::from(self.correct))
     }
 }
 
@@ -51,7 +51,43 @@ impl fmt::Display for Score {
     }
 }
 
-/// A number of points, stored in hundredths so that a total equals the sum of its printed parts.
+/// Points before they're rounded. A grade is added up and scaled in this form, and rounded once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ExactPoints(u128);
+
+impl ExactPoints {
+    /// The number of units in a hundredth. It's the least common multiple of 1 to 50, so that one
+    /// problem's share of any assigned set is a whole number of units.
+    const UNITS: u128 = 3_099_044_504_245_996_706_400;
+
+    pub(crate) fn rounded(self) -> Points {
+        Self::round(self.0, Self::UNITS)
+    }
+
+    /// Converts points out of `total`, which mustn't be zero, to points out of `maximum`.
+    pub(crate) fn scaled(self, total: Points, maximum: Points) -> Points {
+        Self::round(self.0.saturating_mul(maximum.0.into()), Self::from(total).0)
+    }
+
+    fn round(dividend: u128, divisor: u128) -> Points {
+        let hundredths = dividend.saturating_add(divisor / 2) / divisor;
+        Points(hundredths.try_into().unwrap_or(u64::MAX))
+    }
+}
+
+impl From<Points> for ExactPoints {
+    fn from(points: Points) -> Self {
+        Self(u128::from(points.0) * Self::UNITS)
+    }
+}
+
+impl Sum for ExactPoints {
+    fn sum<I: Iterator<Item = Self>>(points: I) -> Self {
+        Self(points.map(|points| points.0).sum())
+    }
+}
+
+/// A number of points as it's typed or shown, stored in hundredths.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Points(u64);
 
@@ -59,12 +95,6 @@ impl Points {
     pub const ZERO: Self = Self(0);
     pub const ONE: Self = Self(100);
     const MAX: Self = Self(100_000 * Self::ONE.0);
-
-    /// Converts points out of `total` to points out of `maximum`, rounded to the nearest hundredth.
-    /// Returns `None` if `total` is zero.
-    pub(crate) fn scaled(self, total: Self, maximum: Self) -> Option<Self> {
-        (self.0 * maximum.0 + total.0 / 2).checked_div(total.0).map(Self)
-    }
 
     /// Converts the points to a JSON number, which is an integer if they're whole.
     pub(crate) fn to_json(self) -> Value {
@@ -134,5 +164,21 @@ impl PointValues {
 
     pub(crate) fn is_customized(&self) -> bool {
         !self.0.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_practice::MAX_HOMEWORK_COUNT;
+
+    use super::{ExactPoints, Points, Score};
+
+    #[test]
+    fn the_shares_of_a_set_of_any_size_add_up_exactly() {
+        for problems in 1..=MAX_HOMEWORK_COUNT {
+            let share = Score { correct: 1, problems }.share_of(Points(1));
+
+            assert_eq!((0..problems).map(|_| share).sum::<ExactPoints>(), Points(1).into());
+        }
     }
 }

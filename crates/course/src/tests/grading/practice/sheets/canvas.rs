@@ -3,10 +3,11 @@
 use expect_test::expect;
 
 use super::{
-    CANVAS_FILE, CANVAS_HEADER, REPLACING, assert_fills, fill, fill_with, quarter_point_link,
+    CANVAS_FILE, CANVAS_HEADER, REPLACING, UNSCALED, assert_fills, fill, fill_with,
+    quarter_point_link,
 };
 use crate::tests::grading::submissions::solution_link;
-use crate::{CHALLENGES, GradeSheet};
+use crate::{CHALLENGES, FillOptions, GradeSheet};
 
 /// A submission that earns 1 point, whoever hands it in.
 fn one_point_link() -> String {
@@ -143,7 +144,7 @@ fn a_different_grade_stays_by_default() {
     assert_eq!((&*filled.text, filled.changed_grades), (CANVAS_HEADER, 0));
     expect![[r#"
         okaforada (11) earned 0.25, but keeps the grade of 1.00 in row 2.
-        Kept 1 grade that you had already given.
+        Kept 1 grade that the sheet already had.
         The new file leaves out what your sheet has in row 2. If you typed that in yourself, enter it in Canvas."#]].assert_eq(&filled.warnings.join("\n"));
 }
 
@@ -165,4 +166,47 @@ fn a_students_name_never_becomes_a_formula() {
     let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}'=Ada+Okafor,11,,,A,0.25\n"));
+}
+
+const LATE_FILE: &str = "okaforada_LATE_11_901_a.txt";
+
+#[test]
+fn late_work_is_pointed_out_whether_or_not_its_grade_is_entered() {
+    for old_grade in ["", "0.00", "1.00"] {
+        let sheet = format!("{CANVAS_HEADER}Ada Okafor,11,,,A,{old_grade}\n");
+
+        let filled = fill(&sheet, &[(LATE_FILE, &quarter_point_link())]);
+
+        let warning = "okaforada (11) in row 2 submitted late. Kvorum doesn't lower the grade for \
+            that, but Canvas may apply your late policy.";
+        assert!(filled.warnings.iter().any(|it| it == warning), "{:?}", filled.warnings);
+    }
+}
+
+#[test]
+fn a_zero_for_late_work_is_decided_apart_from_the_other_grades() {
+    // Ada was late, Ben was on time, Cleo was late but has another grade, and Dev sent an email.
+    let sheet = format!(
+        "{CANVAS_HEADER}Ada Okafor,11,,,A,0.00\nBen Li,12,,,A,0.00\nCleo Paz,13,,,A,0.50\n\
+         Dev Rao,14,,,A,0\n"
+    );
+    let link = one_point_link();
+    let devs_link = solution_link(CHALLENGES[0].text, "Dev Rao");
+    let files = [
+        (LATE_FILE, &*link),
+        ("liben_12_902_a.txt", &link),
+        ("pazcleo_LATE_13_903_a.txt", &link),
+        ("email.txt", &devs_link),
+    ];
+    let fill = |options| fill_with(&sheet, &files, options);
+
+    let undecided = fill(UNSCALED);
+    assert_eq!((undecided.changed_grades, undecided.differing_grades), (0, 2));
+    expect!["The sheet has a 0 for Dev Rao in row 5 and Ada Okafor in row 2. Canvas can give a 0 automatically when work is missing, and it stays even if the work comes in later."].assert_eq(&undecided.zero_question.unwrap());
+
+    let zeros = fill(FillOptions { replaces_zeros: Some(true), ..UNSCALED });
+    assert_eq!(zeros.text, format!("{CANVAS_HEADER}Ada Okafor,11,,,A,1\nDev Rao,14,,,A,1\n"));
+
+    let others = fill(FillOptions { replaces_zeros: Some(false), ..REPLACING });
+    assert_eq!(others.text, format!("{CANVAS_HEADER}Ben Li,12,,,A,1\nCleo Paz,13,,,A,1\n"));
 }

@@ -22,7 +22,7 @@ fn quarter_point_link() -> String {
 
 /// Lets a test's sheet leave out the maximum.
 const UNSCALED: FillOptions =
-    FillOptions { scaling: Some(Scaling::Unscaled), replaces_grades: false };
+    FillOptions { scaling: Some(Scaling::Unscaled), replaces_grades: false, replaces_zeros: None };
 const REPLACING: FillOptions = FillOptions { replaces_grades: true, ..UNSCALED };
 
 fn fill(text: &str, files: &[(&str, &str)]) -> FilledSheet {

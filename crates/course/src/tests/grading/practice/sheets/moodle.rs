@@ -134,7 +134,7 @@ fn groups_that_share_a_file_name_get_no_grade() {
 #[test]
 fn a_group_is_not_confused_with_another_column() {
     for (marker_headers, markers) in
-        [("", ""), ("Marker,", "Ann,"), ("Marker 1,Marker 2,Marker 3,", "Ann,1.5,,")]
+        [("", ""), ("Marker,", "Ann,"), ("Marker 1,Marker 2,Marker 3,", "2,1.5,1,")]
     {
         let sheet = format!(
             "Identifier,Full name,Department,Status,Group,{marker_headers}Grade,Maximum grade,Date\n\
@@ -262,4 +262,26 @@ fn the_upload_has_the_grading_date_but_no_feedback_online_text_or_formula() {
 
         assert_eq!(filled.text, expected);
     }
+}
+
+#[test]
+fn with_several_markers_a_grade_is_entered_only_after_all_have_marked() {
+    let fill_after = |headers: &str, marks: &str| {
+        let header = HEADER.replace("Status,", &format!("Status,{headers},"));
+        let sheet = format!("{header}Participant 11,Ada Okafor,Submitted,{marks},,2.00,Yes,-\n");
+        fill(&sheet, &[(MOODLE_FILE, &quarter_point_link())])
+    };
+
+    for marks in [",", "1.50,", "Ann Lee,Bo Lind"] {
+        let filled = fill_after("Marker 1,Marker 2", marks);
+
+        assert_eq!((filled.changed_grades, uploaded_grades(&filled).len()), (0, 0), "{marks}");
+        assert_eq!(
+            filled.warnings[0],
+            "Ada Okafor (11) earned 0.25, but Moodle accepts no grade in row 2 until all the \
+             markers have given their marks, so it wasn't entered."
+        );
+    }
+    assert_eq!(fill_after("Marker 1,Marker 2", "1.50,0.00").changed_grades, 1);
+    assert_eq!(fill_after("Marker 1", "").changed_grades, 1);
 }

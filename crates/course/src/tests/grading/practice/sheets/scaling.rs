@@ -1,10 +1,13 @@
 //! Turning points into a grade out of the column's maximum.
 
-use super::super::{assignment, grade_all};
+use kvorum_practice::Kind;
+
+use super::super::{assignment, grade_all, gradebook_of, link_to, practice_submission};
 use super::{CANVAS_FILE, quarter_point_link, set};
-use crate::tests::grading::submissions::class_from_text;
+use crate::tests::grading::submissions::{self, class_from_text};
 use crate::{
-    FillOptions, GradeSheet, Gradebook, PointValues, Scaling, ScalingQuestion, SheetError,
+    AssignedSet, FillOptions, GradeSheet, Gradebook, PointValues, Scaling, ScalingQuestion,
+    SheetError, SubmissionGrader, Submissions,
 };
 
 /// Ada has a quarter of the practice set right, and hasn't done the challenge, which is worth 1.
@@ -78,4 +81,27 @@ fn nothing_is_scaled_to_a_missing_or_ambiguous_maximum() {
             assert_eq!(grade(&gradebook(None), maximum, scaling).as_ref(), Err(error));
         }
     }
+}
+
+#[test]
+fn a_scaled_grade_is_rounded_only_once() {
+    for (correct, expected) in [(7, "43.75"), (5, "31.25"), (1, "6.25")] {
+        let link = link_to(&practice_submission(&set(), "Ada Okafor", correct, 0));
+
+        assert_eq!(grade(&gradebook_of(&[(CANVAS_FILE, &link)]), "100", None).unwrap(), expected);
+    }
+}
+
+#[test]
+fn a_total_of_several_sets_is_rounded_only_once() {
+    let mut class = Submissions::default();
+    for title in ["Monday", "Tuesday", "Wednesday"] {
+        let set = AssignedSet::new(Kind::Vote.into(), 3, title).unwrap();
+        class.paste(&link_to(&practice_submission(&set, "Ada", 1, 0)));
+    }
+    let graded = submissions::grade(&class, &mut SubmissionGrader::default());
+
+    let gradebook = Gradebook::new(&graded, &[], None, &PointValues::default());
+
+    assert_eq!(gradebook.students[0].points.to_string(), "1");
 }
