@@ -380,11 +380,11 @@ fn grade_with_handout(folder_name: &str, handout_path: &str) -> String {
 }
 
 #[test]
-fn a_handout_next_to_the_submissions_is_used_as_the_assignment() {
+fn a_handout_next_to_the_submissions_is_not_used_as_the_assignment() {
     let output = grade_with_handout("with-handout", "week.html");
 
-    assert!(output.contains("week.html: this file was used as your assignment"), "{output}");
-    assert!(output.contains("it was not handed in"), "{output}");
+    assert!(output.contains("week.html is your assignment, pass it to --assignment"), "{output}");
+    assert!(!output.contains("it was not handed in"), "{output}");
     assert!(!output.contains("this is an assignment, not a submission"), "{output}");
 }
 
@@ -393,6 +393,6 @@ fn a_handout_in_a_students_folder_is_not_used_as_the_assignment() {
     let output = grade_with_handout("with-student-handout", "bob/week.html");
 
     assert!(output.contains("this is an assignment, not a submission"), "{output}");
-    assert!(!output.contains("week.html: this file was used as your assignment"), "{output}");
+    assert!(!output.contains("pass it to --assignment"), "{output}");
     assert!(!output.contains("it was not handed in"), "{output}");
 }

@@ -133,7 +133,6 @@ pub use crate::grading::submissions::graded::{
     ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
 };
 pub use crate::grading::submissions::grader::SubmissionGrader;
-pub use crate::grading::submissions::handouts::Handouts;
 pub use crate::grading::submissions::identity::Identity;
 pub use crate::grading::submissions::pending::PendingGrade;
 pub use crate::grading::submissions::practice::{CheckedAnswer, PracticeResult};

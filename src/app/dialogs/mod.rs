@@ -86,7 +86,6 @@ impl App {
                     opening={opening(Dialog::Homework(HomeworkDialog::Grade))}
                     link={state.homework.submission_link.clone()}
                     collected={state.homework.class_submissions.clone()}
-                    assignment={state.homework.class_assignment_link.clone()}
                 />
             </>
         }

@@ -1,6 +1,6 @@
 //! Collects a class's homework submissions from files that the user opens or drops.
 
-use kvorum_course::{Assignment, Handouts, MAX_SUBMISSION_BYTES, SkipReason, Submissions};
+use kvorum_course::{MAX_SUBMISSION_BYTES, SkipReason, Submissions};
 use kvorum_handout::is_handout;
 use kvorum_script::text::decode_lossy;
 use wasm_bindgen_futures::spawn_local;
@@ -11,19 +11,17 @@ use crate::features::course::homework::state::{HomeworkDialog, HomeworkEvent};
 use crate::model::layout::panels::Dialog;
 use crate::ui::session::Session;
 
-/// Reads `files` in the background, and sends the submissions and the assignment that they contain
-/// to the gradebook.
+/// Reads `files` in the background, and sends what they contain to the gradebook.
 pub(crate) fn read_submission_files(session: Session, files: Vec<File>) {
     let total_bytes: f64 = files.iter().map(|file| file.size()).sum();
     if total_bytes > MAX_SUBMISSION_BYTES as f64 {
         let mut submissions = Submissions::default();
         submissions.skip("Your selection", SkipReason::TooLarge);
-        return send_to_gradebook(&session, submissions, None);
+        return send_to_gradebook(&session, submissions);
     }
 
     spawn_local(async move {
         let mut submissions = Submissions::default();
-        let mut handouts = Handouts::default();
         for file in files {
             let name = file.name();
             let Some(bytes) = read_bytes(file).await else {
@@ -31,13 +29,12 @@ pub(crate) fn read_submission_files(session: Session, files: Vec<File>) {
                 continue;
             };
             match handout_text(&bytes) {
-                Some(text) => handouts.add(&name, &text, &mut submissions),
+                Some(text) => submissions.add_handout(&name, &text),
                 None => submissions.add(&name, &bytes),
             }
         }
 
-        let assignment = handouts.choose(&mut submissions);
-        send_to_gradebook(&session, submissions, assignment.as_ref());
+        send_to_gradebook(&session, submissions);
     });
 }
 
@@ -57,21 +54,21 @@ fn handout_text(bytes: &[u8]) -> Option<String> {
         return None;
     }
     let text = decode_lossy(bytes).0;
-    if is_handout(&text) || Handouts::is_assignment_link(&text) { Some(text.into()) } else { None }
+    if is_handout(&text) || Submissions::is_assignment_link(&text) {
+        Some(text.into())
+    } else {
+        None
+    }
 }
 
 /// Sends submissions to the gradebook, or tells the user why there are none.
-pub(crate) fn send_to_gradebook(
-    session: &Session,
-    mut submissions: Submissions,
-    assignment: Option<&Assignment>,
-) {
+pub(crate) fn send_to_gradebook(session: &Session, mut submissions: Submissions) {
     submissions.complete();
 
     // A notice would be hidden behind the dialog, so the gradebook lists the skipped files instead.
-    if !submissions.answers.is_empty() || assignment.is_some() || is_grading_dialog_open(session) {
-        let assignment_link = assignment.map(Assignment::to_fragment);
-        session.send(HomeworkEvent::AddSubmissions { submissions, assignment_link });
+    let has_contents = !submissions.answers.is_empty() || !submissions.handouts.is_empty();
+    if has_contents || is_grading_dialog_open(session) {
+        session.send(HomeworkEvent::AddSubmissions(submissions));
         return;
     }
 

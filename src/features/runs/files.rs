@@ -137,7 +137,7 @@ fn open_single_file(session: Session, file: File) {
         } else if is_gradebooks_assignment(&session, &bytes) {
             read_submission_files(session, vec![file]);
         } else if let Some(submissions) = submissions_to_grade(&name, &bytes, has_gradebook) {
-            send_to_gradebook(&session, submissions, None);
+            send_to_gradebook(&session, submissions);
         } else {
             open_text_file(&session, &bytes);
         }

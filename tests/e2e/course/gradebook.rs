@@ -51,6 +51,7 @@ async fn drop_submissions(page: &Page) -> Outcome {
         ("liben_LATE_12_902_answer.txt", &submission("Sparky", |problem| problem.key().clone())),
     ])
     .await?;
+    page.click("button", "Use as my assignment: assignment.txt").await?;
     page.find("heading", "2 students").await?;
     Ok(())
 }
@@ -196,16 +197,18 @@ async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
         page.reload().await?;
         open_from_lessons_dialog(page, "Grade submissions").await?;
         choose_file(page, "week-3.txt", &assignment_link("Week 3")).await?;
+        page.click("button", "Use as my assignment: week-3.txt").await?;
         page.wait_for_text_in("dialog", "Grade submissions", "Your assignment is open").await?;
         page.drop_files(&[("ada.txt", &answer)]).await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
 
         // Another week with the same task gets other points, which leaves the first week alone.
         page.drop_files(&[("week-4.txt", &assignment_link("Week 4"))]).await?;
-        page.wait_for_text("week-4.txt: this file was used as your assignment").await?;
+        page.click("button", "Use as my assignment: week-4.txt").await?;
         page.fill(&practice_set().title(), "5").await?;
         page.wait_for_text_in("group", "Students", "Points: 5 of 5").await?;
         page.drop_files(&[("week-3.txt", &assignment_link("Week 3"))]).await?;
+        page.click("button", "Use as my assignment: week-3.txt").await?;
         Ok(page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?)
     };
     Window::LAPTOP.open("?seed=42&paused", scenario).await

@@ -51,7 +51,7 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         // A student works on that file, and the teacher grades the submission against it.
         let submission = solve_as_student(&save_html("practice-homework.html", handout)).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
-        teacher.wait_for_text("week-3.html: this file was used as your assignment").await?;
+        teacher.click("button", "Use as my assignment: week-3.html").await?;
         teacher.wait_for_text_in("group", "Students", "2 of 4 correct").await?;
         teacher.wait_for_text_in("group", "Grades", "Not passed: the set wasn't finished").await?;
         let table = download_file(teacher, "Save gradebook as CSV").await?;

@@ -131,18 +131,21 @@ async fn homework_can_be_assigned_solved_and_graded_using_only_files() -> Outcom
         let csv = download_file(teacher, "Save gradebook as CSV").await?;
         assert!(csv.contains("\nAda,1,"), "{csv}");
 
-        // A dropped HTML file becomes the assignment, so Ada has solved one of its two parts.
+        // A dropped HTML file is offered as the assignment, so Ada has solved one of its two parts.
         teacher.click("button", "Clear gradebook").await?;
         teacher.wait_until_text_gone("submissions passed").await?;
         let parts = vec![Part::Own(CHALLENGE.into()), Part::Known(EXERCISES[0].slug())];
         let both = Assignment { parts, ..Assignment::default() }.to_fragment();
         let both = to_html(Vec::new(), &Content::from_link("Both", format!("#{both}")));
         teacher.drop_files(&[("ada.txt", &submission), ("both.html", &both)]).await?;
-        teacher.wait_for_text("both.html: this file was used as your assignment").await?;
+        teacher.click("button", "Use as my assignment: both.html").await?;
         teacher.wait_for_text_in("group", "Students", "1 of 2").await?;
 
-        // Dropping the original file replaces that assignment.
+        // Another file replaces that assignment only once the teacher has chosen it.
         teacher.drop_files(&[("week-3.html", &handout)]).await?;
+        teacher.find("button", "Use as my assignment: week-3.html").await?;
+        teacher.wait_for_text_in("group", "Students", "1 of 2").await?;
+        teacher.click("button", "Use as my assignment: week-3.html").await?;
         teacher.wait_for_text_in("group", "Students", "1 of 1").await?;
         Ok(())
     };

@@ -16,11 +16,7 @@ pub(crate) enum HomeworkEvent {
     /// Adds several submission links that the teacher pasted together.
     PasteSubmissions(Vec<String>),
     /// Adds the submissions that were found in the teacher's files.
-    AddSubmissions {
-        submissions: Submissions,
-        /// Present if the assignment was among those files.
-        assignment_link: Option<String>,
-    },
+    AddSubmissions(Submissions),
     ClearSubmissions,
 }
 
@@ -41,8 +37,6 @@ pub(crate) struct HomeworkState {
     pub(crate) submission_link: String,
     /// The submissions in the gradebook.
     pub(crate) class_submissions: Option<RcByPointer<Submissions>>,
-    /// The latest assignment that arrived together with the class's submissions.
-    pub(crate) class_assignment_link: Option<RcByPointer<String>>,
 }
 
 impl HomeworkState {
@@ -73,16 +67,10 @@ impl HomeworkState {
             HomeworkEvent::PasteSubmissions(links) => {
                 class_submissions.get_or_insert_default().paste_all(&links);
             }
-            HomeworkEvent::AddSubmissions { submissions, assignment_link } => {
+            HomeworkEvent::AddSubmissions(submissions) => {
                 class_submissions.get_or_insert_default().merge(submissions);
-                if let Some(link) = assignment_link {
-                    self.class_assignment_link = Some(RcByPointer::new(link));
-                }
             }
-            HomeworkEvent::ClearSubmissions => {
-                class_submissions = None;
-                self.class_assignment_link = None;
-            }
+            HomeworkEvent::ClearSubmissions => class_submissions = None,
         }
 
         self.submission_link = submission_link;
@@ -218,17 +206,13 @@ mod tests {
     }
 
     #[test]
-    fn the_class_assignment_is_kept_until_the_gradebook_is_cleared() {
+    fn clearing_the_gradebook_closes_it() {
         let mut homework = HomeworkState::default();
-        for assignment_link in [Some(assignment_link()), None] {
-            let submissions = Submissions::default();
-            homework.update(HomeworkEvent::AddSubmissions { submissions, assignment_link });
-        }
-        assert_eq!(homework.class_assignment_link.as_deref(), Some(&assignment_link()));
+        homework.update(HomeworkEvent::AddSubmissions(Submissions::default()));
+        assert_eq!(gradebook_size(&homework), Some(0));
 
         homework.update(HomeworkEvent::ClearSubmissions);
 
-        assert!(homework.class_assignment_link.is_none());
         assert_eq!(gradebook_size(&homework), None);
     }
 }

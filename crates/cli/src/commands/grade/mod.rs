@@ -197,8 +197,8 @@ fn format_grades(
 impl GradingJob {
     /// Reads the submissions, the assignment, and any extra challenges that `args` names.
     fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self> {
-        let (submissions, mut assignment) =
-            sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
+        let submissions = sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
+        let mut assignment = None;
         if let Some(source) = &args.assignment {
             assignment = Some(read_assignment(source).with_context(|| source.clone())?);
         }

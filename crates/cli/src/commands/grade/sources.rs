@@ -4,10 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use kvorum_course::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Handouts, MAX_SUBMISSION_BYTES, SkipReason,
-    Submissions,
-};
+use kvorum_course::{ANSWER_MARK, ASSIGNMENT_MARK, MAX_SUBMISSION_BYTES, SkipReason, Submissions};
 use kvorum_handout::is_handout;
 use kvorum_script::text::decode_lossy;
 
@@ -18,14 +15,13 @@ pub(super) fn is_link(source: &str) -> bool {
     [ANSWER_MARK, ASSIGNMENT_MARK].iter().any(|mark| source.contains(mark))
 }
 
-/// Reads the submissions. If the teacher didn't choose an assignment, this also looks for one.
+/// Reads the submissions, and skips the assignments among them.
 pub(super) fn collect(
     sources: &[String],
     chosen_assignment: Option<&str>,
     output_file: Option<&Path>,
-) -> Result<(Submissions, Option<Assignment>)> {
+) -> Result<Submissions> {
     let mut submissions = Submissions::default();
-    let mut handouts = Handouts::default();
     for (number, source) in (1..).zip(sources) {
         if is_link(source) {
             submissions.add_link(&format!("link {number}"), source);
@@ -50,20 +46,19 @@ pub(super) fn collect(
             };
 
             match possible_assignment(&bytes, &path, source, chosen_assignment) {
-                Some(text) => handouts.add(&name, &text, &mut submissions),
+                Some(text) => submissions.add_handout(&name, &text),
                 None => submissions.add(&name, &bytes),
             }
         }
     }
 
-    let assignment = if chosen_assignment.is_none() {
-        handouts.choose(&mut submissions)
-    } else {
-        handouts.skip_all(&mut submissions);
-        None
-    };
+    if chosen_assignment.is_none() {
+        for (name, _) in &submissions.handouts {
+            warn(&format!("If {name} is your assignment, pass it to --assignment."));
+        }
+    }
     submissions.complete();
-    Ok((submissions, assignment))
+    Ok(submissions)
 }
 
 /// Returns a file's text if it may be the teacher's assignment. `source` is the argument that led
@@ -82,7 +77,7 @@ fn possible_assignment(
 
     let is_chosen = chosen_assignment.is_some_and(|chosen| is_same_file(path, Path::new(chosen)));
     let is_candidate = if path == source || is_chosen {
-        is_handout(&text) || Handouts::is_assignment_link(&text)
+        is_handout(&text) || Submissions::is_assignment_link(&text)
     } else {
         // A deeper folder belongs to a student.
         chosen_assignment.is_none() && path.parent() == Some(source) && is_handout(&text)

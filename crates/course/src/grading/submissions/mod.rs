@@ -15,7 +15,7 @@ mod from_table;
 mod from_text;
 pub(crate) mod graded;
 pub(crate) mod grader;
-pub(crate) mod handouts;
+mod handouts;
 pub(crate) mod identity;
 pub(crate) mod pending;
 pub(crate) mod practice;
@@ -41,7 +41,7 @@ use self::from_text::TextKind;
 use self::sender::{Sender, assign_one_sender, is_class_list};
 use self::skipped::{SkipReason, is_binary, is_system_file};
 use crate::homework::record::Record;
-use crate::homework::{ANSWER_MARK, ASSIGNMENT_MARK, BadHomework, SubmittedWork};
+use crate::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Assignment, BadHomework, SubmittedWork};
 
 /// The maximum size of a file, and of an archive's unpacked contents, in bytes.
 pub const MAX_SUBMISSION_BYTES: u64 = 64 << 20;
@@ -67,6 +67,8 @@ pub struct Submissions {
     pub skipped: Vec<(String, SkipReason)>,
     /// Warnings about what was read, each as its source and the message.
     pub warnings: Vec<(String, String)>,
+    /// The assignments among the skipped files, each with the name of its file.
+    pub handouts: Vec<(String, Assignment)>,
 }
 
 /// One link that a student handed in, or a file or row in which a link was expected.
@@ -226,6 +228,8 @@ impl Submissions {
         self.delimiter = later.delimiter.or(self.delimiter);
         merge_notes(&mut self.skipped, later.skipped);
         merge_notes(&mut self.warnings, later.warnings);
+        self.handouts.retain(|handout| !later.handouts.contains(handout));
+        self.handouts.extend(later.handouts);
     }
 
     /// Removes the submissions that `later` repeats, and the blank rows that it has new copies of.

@@ -21,7 +21,7 @@ pub enum SkipReason {
     SystemFile,
     SummaryRow,
     TestStudent,
-    /// The file is a copy of the assignment that the teacher has already chosen.
+    /// The file is an assignment, which counts only if the teacher chooses it.
     Assignment,
     TooLarge,
     TooLargeUnpacked,
@@ -56,7 +56,7 @@ impl fmt::Display for SkipReason {
             Self::SystemFile => f.write_str("it's a system file"),
             Self::SummaryRow => f.write_str("it's a summary row"),
             Self::TestStudent => f.write_str("it belongs to Canvas's test student"),
-            Self::Assignment => NoAnswer::Assignment.fmt(f),
+            Self::Assignment => f.write_str("it's an assignment, not a submission"),
             Self::TooLarge => write!(f, "it is too large to grade; the limit is {MAX_MIB} MiB"),
             Self::TooLargeUnpacked => {
                 write!(f, "this archive is too large; the limit is {MAX_MIB} MiB when unpacked")

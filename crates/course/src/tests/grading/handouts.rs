@@ -1,60 +1,38 @@
-//! Finding the assignment's HTML file among the submissions.
+//! An assignment's HTML file among the submissions.
 
-use expect_test::expect;
+use crate::{Assignment, EXERCISES, NoAnswer, Part, SkipReason, Submissions};
 
-use crate::tests::HEAD;
-use crate::{Assignment, Handouts, NoAnswer, Part, Submissions};
+fn assignment() -> Assignment {
+    Assignment::new("Week 3".into(), vec![Part::Known(EXERCISES[0].slug())])
+}
 
-fn assignment(setup: &str) -> Assignment {
-    let text = format!(
-        "{HEAD}#challenge\n{setup}\n#: Kill n3.\n#goal n3 is down :: now n3 is down\n\
-         #solution\nkill n3\n"
+fn class_with_handout(name: &str) -> Submissions {
+    let mut class = Submissions::default();
+    class.add_handout(
+        name,
+        &format!("<meta content=\"#{}\">\n<script>", assignment().to_fragment()),
     );
-    Assignment { parts: vec![Part::Own(text)], ..Assignment::default() }
-}
-
-/// Adds each assignment as an HTML file, and returns the one that is chosen for grading.
-fn choose_assignment(files: &[(&str, &Assignment)]) -> (Option<Assignment>, Submissions) {
-    let (mut handouts, mut class) = (Handouts::default(), Submissions::default());
-    for (name, assignment) in files {
-        let html = format!("<meta content=\"#{}\">\n<script>", assignment.to_fragment());
-        handouts.add(name, &html, &mut class);
-    }
-    (handouts.choose(&mut class), class)
+    class
 }
 
 #[test]
-fn the_teachers_assignment_is_chosen_over_one_that_a_student_uploaded() {
-    let (own, other) = (assignment("cluster 3 seed 1"), assignment("cluster 5 seed 1"));
+fn a_handout_is_set_aside_once_for_the_teacher_to_choose() {
+    let mut class = class_with_handout("w.html");
 
+    class.merge(class_with_handout("w.html"));
+
+    assert_eq!(class.handouts, [("w.html".to_string(), assignment())]);
+    assert_eq!(class.skipped, [("w.html".to_string(), SkipReason::Assignment)]);
+    assert!(class.answers.is_empty());
+}
+
+#[test]
+fn a_handout_that_a_student_uploaded_is_a_submission_of_the_wrong_kind() {
     // Canvas and Moodle name their uploads like this.
-    for student in ["okaforada_11_901_week.html", "Ada Okafor_101_assignsubmission_file_w.html"] {
-        let (chosen, class) =
-            choose_assignment(&[(student, &other), ("w.html", &own), ("w (1).html", &own)]);
+    for name in ["okaforada_11_901_week.html", "Ada Okafor_101_assignsubmission_file_w.html"] {
+        let class = class_with_handout(name);
 
-        assert_eq!(chosen.as_ref(), Some(&own));
-
-        // The student's file is listed as a submission of the wrong kind.
-        assert_eq!((class.answers.len(), class.warnings.len()), (1, 2));
         assert_eq!(class.answers[0].answer, Err(NoAnswer::Assignment));
+        assert!(class.handouts.is_empty());
     }
-}
-
-#[test]
-fn no_assignment_is_chosen_if_the_files_differ_or_run_a_program() {
-    let (own, other) = (assignment("cluster 3 seed 1"), assignment("cluster 5 seed 1"));
-    let program = assignment("cluster 3 seed 1\nprogram example paxos");
-    let mut reasons = Vec::new();
-
-    for files in [&[("a.html", &own), ("b.html", &other)][..], &[("a.html", &program)]] {
-        let (chosen, class) = choose_assignment(files);
-
-        assert_eq!((chosen, class.skipped.len()), (None, files.len()));
-        reasons.push(class.skipped[0].1.to_string());
-    }
-
-    expect![[r#"
-        these files contain different assignments, so select yours separately
-        its assignment runs a program, so select it separately if it's yours"#]]
-    .assert_eq(&reasons.join("\n"));
 }

@@ -45,8 +45,6 @@ pub(crate) struct Props {
     pub(crate) link: String,
     /// A whole class's submissions, if the teacher opened those instead.
     pub(crate) collected: Option<RcByPointer<Submissions>>,
-    /// The link to the assignment, if its file came with the submissions.
-    pub(crate) assignment: Option<RcByPointer<String>>,
 }
 
 /// The state of grading a single submission.
@@ -90,11 +88,7 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             on_close={close_callback(&props.session)}
         >
             if let Some(collected) = &props.collected {
-                <GradebookView
-                    session={props.session.clone()}
-                    collected={collected.clone()}
-                    assignment={props.assignment.clone()}
-                />
+                <GradebookView session={props.session.clone()} collected={collected.clone()} />
             }
             <div
                 class="stack"

@@ -30,7 +30,7 @@ use self::choices::{Choices, PointFields};
 use self::decisions::{DECISIONS, Decisions};
 use self::grading::{GradingProgress, use_grading};
 use self::saved_points::GradebookKey;
-use crate::browser::load_failure;
+use crate::browser::{focus, load_failure};
 use crate::features::course::homework::grading::dialog::on_watch_run;
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::student::work::as_practice_submission;
@@ -45,14 +45,12 @@ use crate::ui::widgets::events::{callback, set_state};
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) collected: RcByPointer<Submissions>,
-    /// The link to the assignment, if its file came with the submissions.
-    pub(crate) assignment: Option<RcByPointer<String>>,
 }
 
 /// Grades a class's submissions, and shows the results as they come in.
 #[component]
 pub(crate) fn GradebookView(props: &Props) -> Html {
-    let assignment_link = use_assignment_link(props.assignment.clone());
+    let assignment_link = use_state_eq(String::new);
     let assignment = use_memo(assignment_link.to_string(), |link| Assignment::parse(link).ok());
     let tasks = use_memo(Rc::clone(&assignment), |assignment| {
         Option::as_ref(assignment).map(assigned_tasks).unwrap_or_default()
@@ -76,7 +74,9 @@ pub(crate) fn GradebookView(props: &Props) -> Html {
     html! {
         <>
             <div class="row">
-                <p class="class-verdict" role="status">{ status_text(&progress, &class) }</p>
+                <p class="class-verdict" role="status" tabindex="-1">
+                    { status_text(&progress, &class) }
+                </p>
                 <button
                     type="button"
                     class="button"
@@ -86,6 +86,7 @@ pub(crate) fn GradebookView(props: &Props) -> Html {
                     { "Try again" }
                 </button>
             </div>
+            { assignment_offers(&class, Option::as_ref(&assignment), &set_state(&assignment_link)) }
             { submissions::skipped_file_warnings(&class) }
             if !class.collected.answers.is_empty() {
                 if class.is_fully_graded() { { overview(&class, Option::as_ref(&assignment)) } }
@@ -105,20 +106,37 @@ pub(crate) fn GradebookView(props: &Props) -> Html {
     }
 }
 
-/// The contents of the *Assignment link* field. It's filled in whenever an assignment's file comes
-/// with the submissions.
-#[hook]
-fn use_assignment_link(link_from_file: Option<RcByPointer<String>>) -> UseStateHandle<String> {
-    let link = use_state_eq(String::new);
+/// Offers the assignments that came with the submissions. Only the teacher knows which is theirs.
+fn assignment_offers(
+    class: &Class,
+    chosen: Option<&Assignment>,
+    on_link: &Callback<String>,
+) -> Html {
+    const MAX_OFFERS: usize = 3;
 
-    let setter = link.setter();
-    use_effect_with(link_from_file, move |link_from_file| {
-        if let Some(fragment) = link_from_file {
-            setter.set(format!("#{}", fragment.as_str()));
+    let offer = |(file, assignment): &(String, Assignment)| {
+        let link = format!("#{}", assignment.to_fragment());
+        let onclick = on_link.reform(move |_| {
+            // The clicked button is about to disappear.
+            focus::set(".class-verdict");
+            link.clone()
+        });
+        let text = match &*assignment.title {
+            "" => format!("{file} contains an assignment, which counts only if you choose it."),
+            title => format!("{file} contains “{title}”, which counts only if you choose it."),
+        };
+
+        html! {
+            <div class="message-box item-row" data-tone={chosen.is_none().then_some("warning")}>
+                <div>{ text }</div>
+                { item_button("Use as my assignment", format!("Use as my assignment: {file}"), Some(onclick)) }
+            </div>
         }
-    });
+    };
 
-    link
+    let newest_first = class.collected.handouts.iter().rev();
+    let unchosen = newest_first.filter(|(_, assignment)| Some(assignment) != chosen);
+    unchosen.take(MAX_OFFERS).map(offer).collect()
 }
 
 /// The teacher's choices, which start from the decisions in the browser's storage, and a handle to

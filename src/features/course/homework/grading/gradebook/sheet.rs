@@ -132,9 +132,29 @@ fn scaling_select(class: &Class, question: ScalingQuestion) -> Html {
     }
 }
 
+fn zero_select(class: &Class, question: String) -> Html {
+    const ANSWERS: [Option<bool>; 3] = [None, Some(true), Some(false)];
+    const LABELS: [&str; 3] = ["Choose what to do", "Enter what they earned", "Keep the zeros"];
+
+    let selected = class.choices.fill_options.replaces_zeros;
+    let selected_index = ANSWERS.iter().position(|answer| *answer == selected).unwrap_or_default();
+    let on_select = class
+        .on_choice(|choices, index: usize| choices.fill_options.replaces_zeros = ANSWERS[index]);
+
+    html! {
+        <>
+            <p role="status">{ question }</p>
+            <div class="field-grid">
+                { select_field("Zeros for late work", &LABELS, selected_index, on_select) }
+            </div>
+        </>
+    }
+}
+
 /// Reports what was entered and what was left alone, and offers to save the sheet.
 fn filled_sheet_view(class: &Class, filled: FilledSheet, original_name: &str) -> Html {
-    let FilledSheet { text, changed_grades, differing_grades, summary, warnings } = filled;
+    let FilledSheet { text, changed_grades, differing_grades, zero_question, summary, warnings } =
+        filled;
 
     // A different name keeps the browser from offering to replace the original.
     let name = file_name("graded", original_name.trim_end_matches(".csv"), "csv");
@@ -143,15 +163,18 @@ fn filled_sheet_view(class: &Class, filled: FilledSheet, original_name: &str) ->
     let replaces_grades = class.choices.fill_options.replaces_grades;
     let on_replace = class.on_choice(|choices, is_on| choices.fill_options.replaces_grades = is_on);
     let grades = counted(differing_grades as u64, "existing grade", "existing grades");
+    let is_undecided =
+        zero_question.is_some() && class.choices.fill_options.replaces_zeros.is_none();
 
     html! {
         <>
+            if let Some(question) = zero_question { { zero_select(class, question) } }
             if differing_grades > 0 {
                 { checkbox(format!("Replace {grades}").into(), replaces_grades, &on_replace) }
             }
             if changed_grades > 0 {
                 <p role="status">{ summary }</p>
-            } else {
+            } else if !is_undecided {
                 { problem_alert(Some("No grades were entered, so there's nothing to upload.")) }
             }
             { for warnings.into_iter().map(warning_box) }
@@ -159,7 +182,7 @@ fn filled_sheet_view(class: &Class, filled: FilledSheet, original_name: &str) ->
                 <button
                     type="button"
                     class="button primary"
-                    disabled={changed_grades == 0}
+                    disabled={changed_grades == 0 || is_undecided}
                     {onclick}
                 >
                     { "Save filled-in sheet" }

@@ -1,7 +1,7 @@
 //! The table with a row for each submission.
 
 use kvorum_course::{
-    GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_submissions,
+    GradedSubmission, SkipReason, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_submissions,
     submissions_as_csv,
 };
 use kvorum_determinism::text::counts::counted;
@@ -63,6 +63,8 @@ pub(super) fn skipped_file_warnings(class: &Class) -> Html {
     let is_empty = class.collected.answers.is_empty();
     let newest_first = class.collected.skipped.iter().rev();
     newest_first
+        // An assignment is offered to the teacher instead.
+        .filter(|(_, reason)| *reason != SkipReason::Assignment)
         .filter(|(_, reason)| is_empty || !reason.is_routine())
         .take(MAX_WARNINGS)
         .map(|(file, reason)| warning_box(format!("{file} was skipped: {reason}.")))
