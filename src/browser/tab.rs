@@ -1,5 +1,6 @@
 //! Controls the browser tab that the app runs in: its title, its visibility, and reloading it.
 
+use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::Reflect;
 use web_sys::VisibilityState;
 
@@ -24,6 +25,15 @@ pub(crate) fn reload() {
         // A document is always allowed to reload itself.
         let _ = window.location().reload();
     }
+}
+
+/// Makes the browser ask before it reloads or closes the tab, until the result is dropped.
+pub(crate) fn ask_before_leaving() -> Option<EventListener> {
+    let window = dom::window()?;
+    let options = EventListenerOptions::enable_prevent_default();
+    Some(EventListener::new_with_options(&window, "beforeunload", options, |event| {
+        event.prevent_default();
+    }))
 }
 
 /// Whether the user got here by reloading or with *Back* or *Forward*, rather than by following a

@@ -20,7 +20,7 @@ use yew::{
     use_effect_with, use_state,
 };
 
-use crate::browser::focus;
+use crate::browser::{focus, tab};
 use crate::features::course::answer_files::read_submission_files;
 use crate::features::course::homework::grading::gradebook::GradebookView;
 use crate::features::course::homework::state::HomeworkEvent;
@@ -75,6 +75,13 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
 
     let session = props.session.clone();
     let on_link_input = Callback::from(move |text: String| open_pasted_links(&session, &text));
+
+    // Students' work is never stored, so a reload would empty the gradebook.
+    let has_work = props.collected.as_ref().is_some_and(|class| !class.answers.is_empty());
+    use_effect_with(has_work, |has_work| {
+        let guard = if *has_work { tab::ask_before_leaving() } else { None };
+        || drop(guard)
+    });
 
     let has_class = props.collected.is_some();
     let link_field_rows = if has_class { 1 } else { 2 };
