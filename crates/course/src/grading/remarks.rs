@@ -16,6 +16,8 @@ pub(super) enum Remark<'a> {
     UncheckedName { source: &'a str, typed_name: &'a str },
     /// A link has a name that's unrelated to the one that the rest of its file was handed in under.
     OtherName { source: &'a str, typed_name: &'a str },
+    /// The student corrected their name to an unrelated one after starting the set.
+    Renamed { source: &'a str, typed_name: &'a str },
     /// The teacher accepted a set that had been flagged.
     Accepted { task: &'a str },
     /// The student handed in the same task with different seeds.
@@ -27,7 +29,10 @@ impl Remark<'_> {
     pub(super) fn is_urgent(&self) -> bool {
         matches!(
             self,
-            Self::ChangedAnswers { .. } | Self::UncheckedName { .. } | Self::OtherName { .. }
+            Self::ChangedAnswers { .. }
+                | Self::UncheckedName { .. }
+                | Self::OtherName { .. }
+                | Self::Renamed { .. }
         )
     }
 }
@@ -47,6 +52,9 @@ impl fmt::Display for Remark<'_> {
             ),
             Self::OtherName { source, typed_name } => {
                 write!(f, "{source}: this link in the same file has the name “{typed_name}”")
+            }
+            Self::Renamed { source, typed_name } => {
+                write!(f, "{source}: this practice set was started under the name “{typed_name}”")
             }
             Self::Accepted { task } => write!(f, "{}: accepted by the teacher", task_title(task)),
             Self::SeveralAttempts { task, count } => {
@@ -70,6 +78,9 @@ pub(super) fn remarks<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
             Authorship::Flagged(_) => continue,
             Authorship::Plausible => {}
             Authorship::Accepted => remarks.push(Remark::Accepted { task: &submission.task }),
+            Authorship::Renamed => {
+                remarks.push(Remark::Renamed { source, typed_name: &practice.typed_name });
+            }
             Authorship::DifferentScript => {
                 remarks.push(Remark::UncheckedName { source, typed_name: &practice.typed_name });
             }

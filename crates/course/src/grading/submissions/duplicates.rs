@@ -95,6 +95,14 @@ impl Originals {
         self.name_users.get(&joined_key(typed_name)).is_some_and(|users| users.len() > 1)
     }
 
+    /// Whether a name that doesn't fit the student who used it was also used by a classmate, or
+    /// fits one.
+    pub(super) fn could_be_classmates_name(&self, typed_name: &str) -> bool {
+        let mut listed_names = self.name_users.values().flatten();
+        self.is_name_shared(typed_name)
+            || listed_names.any(|listed| NameMatch::compare(typed_name, listed) == NameMatch::Whole)
+    }
+
     /// Returns the source of what the student who really has this name handed in for the task.
     pub(super) fn source_of_name_owner(&self, typed_name: &str, task_id: &str) -> Option<String> {
         let signed = self.signed.get(typed_name)?;

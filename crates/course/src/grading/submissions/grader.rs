@@ -214,7 +214,7 @@ impl SubmissionGrader {
         }
 
         if let Some(practice) = PracticeSubmission::from_answer(answer) {
-            return self.begin_practice(practice?, &listed.name, &student, graded);
+            return self.begin_practice(practice?, &answer.name, &listed.name, &student, graded);
         }
 
         graded.hints = Some(answer.hints);
@@ -233,6 +233,7 @@ impl SubmissionGrader {
     fn begin_practice(
         &mut self,
         practice: PracticeSubmission,
+        signed_name: &str,
         listed_name: &str,
         student: &Identity,
         graded: &mut GradedSubmission,
@@ -247,13 +248,20 @@ impl SubmissionGrader {
             Authorship::Flagged(Flag::OtherVariant)
         } else {
             self.mark_shared_variant(&practice, student, graded);
-            self.check_name(&practice.name, listed_name, graded)
+            self.check_name(&practice.name, signed_name, listed_name, graded)
         };
         Ok(Job::Practice(PendingPracticeGrade::new(practice, authorship)))
     }
 
-    /// Decides whether the name `typed` into a practice set fits the student who is `listed`.
-    fn check_name(&self, typed: &str, listed: &str, graded: &GradedSubmission) -> Authorship {
+    /// Decides whether the name `typed` into a practice set fits the student who is `listed`. They
+    /// handed it in as `signed`, which differs if they corrected their name after starting it.
+    fn check_name(
+        &self,
+        typed: &str,
+        signed: &str,
+        listed: &str,
+        graded: &GradedSubmission,
+    ) -> Authorship {
         if !self.uploaders.is_empty() {
             if self.uploaders.iter().any(|uploader| could_be_same_person(typed, &uploader.name)) {
                 return Authorship::Plausible;
@@ -279,6 +287,12 @@ impl SubmissionGrader {
         // handed in work under that name.
         if use_different_scripts(typed, listed) && !self.originals.is_name_shared(typed) {
             return Authorship::DifferentScript;
+        }
+
+        let is_signed_by_student =
+            !signed.trim().is_empty() && could_be_same_person(signed, listed);
+        if is_signed_by_student && !self.originals.could_be_classmates_name(typed) {
+            return Authorship::Renamed;
         }
         Authorship::Flagged(Flag::OtherName)
     }

@@ -41,6 +41,9 @@ pub(crate) enum Authorship {
     Plausible,
     /// The names can't be compared. The set counts, but the teacher is told about it.
     DifferentScript,
+    /// The student handed it in under their own name, but started it under one that no classmate
+    /// seems to have. The set counts, but the teacher is told about it.
+    Renamed,
     /// The set earns no points unless the teacher accepts it.
     Flagged(Flag),
     Accepted,

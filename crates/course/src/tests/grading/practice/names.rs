@@ -7,8 +7,9 @@ use test_support::sweep;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{assignment, grade_all, gradebook_of, link_to, practice_submission, set};
+use crate::homework::names::same_name;
 use crate::tests::grading::submissions::{class_from_text, solution_link};
-use crate::{CHALLENGES, Gradebook, PointValues, same_name};
+use crate::{CHALLENGES, Gradebook, PointValues};
 
 /// Each person's official name, followed by other ways to type it. Nobody shares a word.
 const PEOPLE: &[&[&str]] = &[
@@ -230,6 +231,35 @@ fn a_set_that_was_started_under_a_classmates_name_is_flagged() {
 
     assert_eq!(points_by_student(&gradebook), ["Ann Li: 1", "Bo Lind: 0"]);
     assert_eq!(gradebook.students[1].flagged.len(), 1);
+}
+
+/// A perfect set that was started under one name and handed in under another.
+fn renamed_set(started_as: &str, name: &str) -> String {
+    let answer = practice_submission(&set(), started_as, 8, 0).to_answer();
+    format!("#{}", crate::SubmittedWork { name: name.to_string(), ..answer }.to_fragment())
+}
+
+#[test]
+fn a_set_that_was_started_under_a_nickname_counts_once_the_name_is_corrected() {
+    let gradebook =
+        gradebook_of(&[("hartwilliam_11_901_a.txt", &renamed_set("Bill", "William Hart"))]);
+
+    assert_eq!(points_by_student(&gradebook), ["hartwilliam: 1"]);
+    expect!["Check hartwilliam's work in hartwilliam_11_901_a.txt: this practice set was started under the name “Bill”."].assert_eq(&gradebook.warnings().join("\n"));
+}
+
+#[test]
+fn correcting_the_name_does_not_make_someone_elses_set_count() {
+    // Bo hands in a set that Ann started under her name, or one that she also hands in.
+    for (bos_set, anns_set) in [
+        (renamed_set("Ann Li", "Bo Park"), renamed_set("Ann Q. Li", "Ann Q. Li")),
+        (renamed_set("Sparky", "Bo Park"), renamed_set("Sparky", "Ann Li")),
+    ] {
+        let gradebook =
+            gradebook_of(&[("liann_11_901_a.txt", &anns_set), ("parkbo_12_902_a.txt", &bos_set)]);
+
+        assert_eq!(points_by_student(&gradebook)[1], "parkbo: 0");
+    }
 }
 
 #[test]
