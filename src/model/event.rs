@@ -227,6 +227,8 @@ pub(crate) enum Effect {
     Save(Rc<StoredRun>),
     /// Deletes idle runs and the oldest runs, except for the one with this ID.
     PruneSavedRuns(String),
+    /// Deletes the saved runs with these lineages.
+    DeleteSavedRuns(Vec<String>),
     /// Replaces the backup, which is moved into the database the next time the app starts.
     Backup(Vec<Rc<StoredRun>>),
 

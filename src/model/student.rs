@@ -11,14 +11,16 @@ use kvorum_course::{Record, RecordUpdate};
 use kvorum_practice::Link;
 
 use crate::model::guide::activity::Activity;
-use crate::model::keys::Shortcut;
-use crate::model::{AppState, Effect, Event};
+use crate::model::startup::StorageKey;
+use crate::model::{AppState, Effect};
 
 pub(crate) enum StudentEvent {
     /// The latest record of the tab's student.
     Read(Rc<Record>),
     /// The tab now belongs to another student, or its student has deleted their work.
-    Changed,
+    Changed { previous: Rc<Record> },
+    /// The run on screen has the student's program for an exercise.
+    RunsExercise,
 }
 
 #[derive(Default)]
@@ -46,8 +48,9 @@ impl AppState {
     pub(super) fn on_student_event(&mut self, event: StudentEvent) {
         match event {
             StudentEvent::Read(record) => self.recall(&record),
-            StudentEvent::Changed => {
-                self.close_tasks();
+            StudentEvent::RunsExercise => self.save_run_as_students(),
+            StudentEvent::Changed { previous } => {
+                self.close_tasks(&previous);
                 self.student.generation += 1;
                 self.emit(Effect::ReadRecord);
             }
@@ -68,6 +71,7 @@ impl AppState {
                 let help = record.help(challenge.view.challenge.id());
                 challenge.attempt.recall(help);
                 challenge.view = challenge.attempt.view();
+                self.save_run_as_students();
             }
             Activity::Free { .. } | Activity::Tour(_) | Activity::Recording(_) => {}
         }
@@ -79,20 +83,18 @@ impl AppState {
     }
 
     /// Closes every task of the previous student, so that none of it can reach the next one's record.
-    fn close_tasks(&mut self) {
-        let was_in_challenge = matches!(self.activity, Activity::Challenge(_));
-        let was_in_exercise = self.editor.exercise.is_some();
-
+    fn close_tasks(&mut self, previous: &Record) {
         self.forget_course();
         self.forget_practice();
-        if was_in_exercise {
+        if self.editor.exercise.is_some() {
+            // Ending the preview would bring back the run before it, which may be another task's.
+            self.editor.forget_preview();
             self.select_exercise(None);
             self.close_editor();
         }
 
-        // The cluster on screen would show the next student how the task was solved.
-        if was_in_challenge || (was_in_exercise && self.playground.program().is_some()) {
-            self.handle_or_queue(Event::Key(Shortcut::StartOver));
-        }
+        // Neither the screen, *Undo*, nor a plain URL may show the next student a task's run.
+        self.store(StorageKey::OwnRun, None);
+        self.put_away_runs(|lineage| previous.has_run(lineage));
     }
 }

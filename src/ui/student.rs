@@ -109,9 +109,9 @@ pub(crate) fn use_results_of_other_tabs(session: &Session) {
     });
 }
 
-/// Tells the model that the tab now belongs to another student.
-pub(crate) fn send_change_of_student(session: &Session) {
-    session.send(StudentEvent::Changed);
+/// Tells the model that the tab now belongs to another student than the one in `previous`.
+pub(crate) fn send_change_of_student(session: &Session, previous: Rc<Record>) {
+    session.send(StudentEvent::Changed { previous });
 }
 
 /// Says who is working, at the end of a line that describes their task.

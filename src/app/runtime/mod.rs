@@ -145,6 +145,7 @@ impl Runtime {
             Effect::OpenStorage(lookup) => self.storage.clone().open(lookup),
             Effect::Save(run) => self.storage.clone().save(run),
             Effect::PruneSavedRuns(new) => self.storage.clone().tidy(new),
+            Effect::DeleteSavedRuns(runs) => self.storage.clone().tidy_after_student(runs),
             Effect::Backup(runs) => backup::write(&runs),
 
             Effect::Connect => connections.connect(session),

@@ -18,6 +18,7 @@ use crate::model::run::origin::RunSource;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
+use crate::ui::student;
 
 const OPEN_POLL_INTERVAL_MS: u32 = 100;
 
@@ -131,6 +132,19 @@ impl Storage {
         });
     }
 
+    /// Deletes the runs with these lineages in the background.
+    #[inline(never)]
+    pub(crate) fn tidy_after_student(self, lineages: Vec<String>) {
+        spawn_local(async move {
+            for StoreEntry { key, run } in self.list_all().await.unwrap_or_default() {
+                let is_students = run.is_some_and(|run| lineages.contains(&run.line));
+                if is_students && self.delete(&key).await.is_err() {
+                    self.session.show_problem("Couldn't delete all of your saved runs.");
+                }
+            }
+        });
+    }
+
     /// Opens a saved run, unless the user opens or starts another run while it's being read.
     pub(super) async fn reopen(&self, run: TabRun) {
         let run_ids_before = self.session.state().run_ids();
@@ -142,9 +156,20 @@ impl Storage {
         self.session.send(Event::open_saved(&run.text, RunSource::Stored(run.entry())));
     }
 
+    /// Like [`Self::list_all`], but without the runs that other students made for their tasks.
+    pub(super) async fn list(&self) -> Option<Vec<StoreEntry>> {
+        let mut entries = self.list_all().await?;
+        student::with_records(&self.session, |records| {
+            entries.retain(|entry| {
+                entry.run.as_ref().is_none_or(|run| records.may_see_run(&run.line))
+            });
+        });
+        Some(entries)
+    }
+
     /// Waits for the database to open, and returns its entries from newest to oldest. Returns
     /// `None` if the database is unavailable.
-    pub(super) async fn list(&self) -> Option<Vec<StoreEntry>> {
+    async fn list_all(&self) -> Option<Vec<StoreEntry>> {
         while self.store.get().is_none() {
             TimeoutFuture::new(OPEN_POLL_INTERVAL_MS).await;
         }

@@ -325,6 +325,25 @@ impl AppState {
         Ok(())
     }
 
+    /// Replaces the run on screen and forgets the previous run, in each case only if its lineage
+    /// `is_private`. Both stay in storage.
+    pub(in crate::model) fn put_away_runs(&mut self, is_private: impl Fn(&str) -> bool) {
+        let (shown_run, opening_run) = self.run_ids();
+        let mut runs = [shown_run].into_iter().chain(opening_run);
+        if runs.any(|run| self.saving.lineage_of(run).is_some_and(&is_private)) {
+            // Canceling can't fail.
+            let _ = self.playground.apply(Input::GiveUp);
+            if let Err(error) = self.restart_with_same_setup() {
+                self.show_problem(error);
+            }
+            self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+        }
+
+        self.previous.take_if(|previous| {
+            previous.run.entry.as_ref().is_some_and(|entry| is_private(&entry.line))
+        });
+    }
+
     /// Undoes *Start over* if that was the last thing that the user did. Otherwise, undoes their
     /// last action.
     pub(in crate::model) fn undo(&mut self) {

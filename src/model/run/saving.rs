@@ -7,6 +7,7 @@
 
 use std::rc::Rc;
 
+use kvorum_course::RecordUpdate;
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::formats::entry::{Entry, StorageEntries};
 use kvorum_playground::{Archive, Playground, RunId, SavedRun};
@@ -90,6 +91,8 @@ pub(crate) enum StorageEvent {
     Written { run: Rc<StoredRun>, is_saved: bool },
     /// The user renamed the run on screen.
     Rename(String),
+    /// A student deleted their work, which includes the runs with these lineages.
+    Delete(Vec<String>),
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -138,6 +141,10 @@ impl Saving {
     /// Whether this tab tries to save its runs, even if the database turns out to be unavailable.
     pub(in crate::model) fn is_enabled(&self) -> bool {
         self.database != Database::Unused
+    }
+
+    pub(in crate::model) fn lineage_of(&self, run: RunId) -> Option<&str> {
+        Some(&self.entries.known(run)?.line)
     }
 }
 
@@ -190,6 +197,10 @@ impl AppState {
             }
             StorageEvent::Found(run) => self.on_lookup_finished(run),
             StorageEvent::Written { run, is_saved } => self.on_write_finished(&run, is_saved),
+            StorageEvent::Delete(lineages) => {
+                self.saving.pending_writes.retain(|run| !lineages.contains(&run.line));
+                self.emit(Effect::DeleteSavedRuns(lineages));
+            }
             StorageEvent::Rename(name) => {
                 let name: String = name.trim().chars().take(MAX_NAME_CHARS).collect();
                 if !name.is_empty() {
@@ -320,6 +331,13 @@ impl AppState {
         let Some(run) = self.serialize_if_changed() else { return };
         self.write_run(run);
         self.restore_run_on_reload();
+    }
+
+    /// Adds the run on screen to the student's record, which hides it from other students. This
+    /// can't wait for the next save, because the tab may have another student by then.
+    pub(in crate::model) fn save_run_as_students(&mut self) {
+        let lineage = self.get_or_create_entry().line.clone();
+        self.update_record(RecordUpdate::WorkedOnRun(lineage));
     }
 
     /// Saves a serialized run that isn't on screen to a new entry.

@@ -1,6 +1,6 @@
 //! The part of a simulated browser's storage that holds the students' records.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -11,17 +11,24 @@ use kvorum_course::RecordStorage;
 pub(super) struct TabStorage {
     shared: Rc<RefCell<BTreeMap<String, String>>>,
     student: Rc<RefCell<Option<String>>>,
+    tab_count: Rc<Cell<u64>>,
 }
 
 impl TabStorage {
     /// The storage of a new tab in the same browser.
     pub(super) fn new_tab(&self) -> Self {
-        Self { shared: Rc::clone(&self.shared), student: Rc::default() }
+        self.tab_count.update(|count| count + 1);
+        Self { student: Rc::default(), ..self.clone() }
+    }
+
+    /// How many tabs have been opened in this browser.
+    pub(super) fn tab_count(&self) -> u64 {
+        self.tab_count.get()
     }
 
     /// The storage of another browser that starts with the same contents.
     pub(super) fn copy(&self) -> Self {
-        Self { shared: Rc::new(RefCell::clone(&self.shared)), student: Rc::default() }
+        Self { shared: Rc::new(RefCell::clone(&self.shared)), ..Self::default() }
     }
 }
 

@@ -194,7 +194,8 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
 
     // The other tab still has the old result when it saves a new one.
     world.records.delete();
-    world.send(StudentEvent::Changed);
+    let previous = world.records.current();
+    world.send(StudentEvent::Changed { previous });
     answer_in(&mut other_tab);
     other_tab.send_record();
     assert_eq!((attempted(&world), attempted(&other_tab)), (0, 0));

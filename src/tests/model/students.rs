@@ -1,14 +1,17 @@
 //! Two students share a browser. Nobody's submission may contain, lose, or be marked by the other's
-//! work.
+//! work, and nobody may see the other's runs.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kvorum_course::{
-    AssignedSet, ChallengeView, EXERCISES, ExerciseProgram, Help, Record, Records, SubmittedWork,
+    AssignedSet, ChallengeView, EXERCISES, ExerciseProgram, Help, Record, Records, SignIn,
+    SignInQuestion, SubmittedWork,
 };
 use kvorum_determinism::rng::Rng;
-use kvorum_playground::{Input, Speed};
+use kvorum_playground::{Input, Program, Speed};
 use kvorum_practice::Kind;
+use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::Source;
 use test_support::sweep;
 
@@ -17,8 +20,11 @@ use super::local_storage::TabStorage;
 use super::world::World;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
 use crate::features::practice::state::PracticeEvent;
+use crate::model::editor::EditorEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Shortcut;
+use crate::model::run::saving::StorageEvent;
 use crate::model::student::StudentEvent;
 
 const CHALLENGE: &str = "quiet-election";
@@ -105,10 +111,89 @@ fn hints_still_count_after_leaving_the_challenge() {
     assert_eq!(tab.records.current().answers()[0].hints, 2);
 }
 
+/// Signs in as the dialogs do, and answers their questions truthfully for a student who has these
+/// spellings of their name.
+fn sign_in(tab: &mut World, mut request: SignIn, spellings: &[&str]) {
+    let previous = tab.records.current();
+    let has_changed = loop {
+        let question = match tab.records.sign_in(&request) {
+            Ok(has_changed) => break has_changed,
+            Err(question) => question,
+        };
+        let owner = match &question {
+            SignInQuestion::SameStudent { other, .. } => other,
+            _ => previous.name(),
+        };
+        request = request.with_answer(&question, spellings.contains(&owner));
+    };
+
+    if has_changed {
+        tab.send(StudentEvent::Changed { previous });
+    } else {
+        tab.send_record();
+    }
+    tab.settle();
+}
+
+/// Asserts that neither the screen nor any way back shows what someone has done.
+fn assert_shows_no_work(tab: &mut World) {
+    for shortcut in [Shortcut::Undo, Shortcut::Back] {
+        assert!(!tab.state.has_actions(), "{}", tab.state.playground.archive());
+        tab.send(shortcut);
+        tab.settle();
+    }
+    assert!(!tab.state.has_actions(), "{}", tab.state.playground.archive());
+}
+
+fn tab_after_solving_and_leaving() -> World {
+    let mut tab = open_tab(&TabStorage::default());
+    tab.send(Input::Act(action("kill n4")));
+    open_challenge(&mut tab);
+    solve(&mut tab, "transfer n2");
+    tab.send(GuideRequest::Leave);
+    tab
+}
+
+#[test]
+fn the_next_student_can_go_back_only_to_a_run_that_was_not_made_for_a_task() {
+    let mut tab = tab_after_solving_and_leaving();
+
+    sign_in(&mut tab, SignIn::change_student("Ben"), &[]);
+    assert!(!tab.state.has_actions());
+    tab.send(Shortcut::Back);
+    tab.settle();
+
+    assert_eq!(tab.state.playground.recording().actions[0].action, action("kill n4"));
+}
+
+#[test]
+fn deleting_a_students_work_deletes_the_runs_of_their_tasks_and_no_others() {
+    let mut tab = tab_after_solving_and_leaving();
+
+    let previous = tab.records.current();
+    let runs = tab.records.delete();
+    tab.send(StudentEvent::Changed { previous });
+    tab.send(StorageEvent::Delete(runs));
+    tab.settle();
+    reload(&mut tab);
+
+    let is_saved = |action: &str| tab.database.values().any(|run| run.text.contains(action));
+    assert!(is_saved("kill n4") && !is_saved("transfer n2"));
+}
+
+/// A student's work on the exercise.
+#[derive(Clone, Default)]
+struct Programs {
+    in_editor: Option<String>,
+    /// The submitted program, and whether the student had viewed the solution by then.
+    submitted: Option<(String, bool)>,
+    has_passed: bool,
+}
+
 /// One student's work, according to the test rather than the app.
 #[derive(Default)]
 struct Student {
-    /// The student's name with a typo, and without it.
+    /// The student's name before and after they correct it.
     spellings: [&'static str; 2],
     has_corrected_name: bool,
     /// Each student solves the challenge in their own way, so that their runs can be told apart.
@@ -117,9 +202,10 @@ struct Student {
     /// The help that the student had when they first solved the challenge.
     solved_with: Option<Help>,
     answered: usize,
-    /// The submitted program, and whether the student had viewed the solution by then.
-    program: Option<(String, bool)>,
+    programs: Programs,
     has_viewed_program: bool,
+    /// The student's latest progress file, and the programs in it.
+    file: Option<(Record, Programs)>,
 }
 
 impl Student {
@@ -151,7 +237,9 @@ impl Student {
         let program = file
             .iter()
             .find_map(|answer| Some((answer.trial()?.source.text().to_string(), answer.watched)));
-        assert_eq!(program, self.program, "{}'s program", self.name());
+        assert_eq!(program, self.programs.submitted, "{}'s program", self.name());
+        let passes = file.iter().filter_map(SubmittedWork::trial).any(|it| record.has_passed(&it));
+        assert_eq!(passes, self.programs.has_passed, "{}'s grade", self.name());
     }
 }
 
@@ -165,6 +253,8 @@ struct SharedBrowser {
     storage: TabStorage,
     tabs: Vec<Tab>,
     students: [Student; 2],
+    /// The index of the student who made each saved run, by its lineage.
+    run_owners: BTreeMap<String, usize>,
     rng: Rng,
     /// The tab, the student, and the choice of each step, which are printed if the test fails.
     steps: Vec<(usize, usize, u64)>,
@@ -178,9 +268,10 @@ impl SharedBrowser {
             storage: TabStorage::default(),
             tabs: Vec::new(),
             students: [
-                student(["Ann Lii", "Ann Li"], "transfer n2"),
-                student(["Ben Okafro", "Ben Okafor"], "transfer n3"),
+                student(["Li Yangg", "Li Yang"], "transfer n2"),
+                student(["Bill", "Yang Li"], "transfer n3"),
             ],
+            run_owners: BTreeMap::new(),
             rng: Rng::new(seed, 0),
             steps: Vec::new(),
         };
@@ -189,7 +280,8 @@ impl SharedBrowser {
             browser.open_tab();
             for _ in 0..STEPS {
                 browser.step();
-                browser.assert_everyone_hands_in_own_work();
+                browser.note_run_owners();
+                browser.assert_everyone_has_only_own_work();
             }
         }));
         assert!(result.is_ok(), "seed {seed}, steps: {:?}", browser.steps);
@@ -224,21 +316,17 @@ impl SharedBrowser {
         let tab = &mut self.tabs[index].world;
         let student = &mut self.students[who];
         match choice {
-            26..66 => work_on_challenge(tab, student, self.rng.range(0..=9)),
-            66..82 => answer_problem(tab, student),
-            82..92 => work_on_exercise(tab, student, self.rng.range(0..=999)),
-            92..96 => {
-                tab.records.set_name(student.spellings[1]);
+            26..58 => work_on_challenge(tab, student, self.rng.range(0..=9)),
+            58..70 => answer_problem(tab, student),
+            70..86 => work_on_exercise(tab, student, self.rng.range(0..=999)),
+            86..90 => {
+                sign_in(tab, SignIn::set_name(student.spellings[1]), &student.spellings);
                 student.has_corrected_name = true;
-                tab.send_record();
             }
-            _ => {
-                let file = Record::parse(&tab.records.current().to_text()).expect("a record");
-                let mut elsewhere = Records::new(Box::new(TabStorage::default()));
-                elsewhere.load(&file);
-                student.assert_hands_in_own_work(&elsewhere.current());
-            }
+            90..95 => save_file(tab, student),
+            _ => load_file(tab, student),
         }
+        tab.settle();
     }
 
     /// Has a student enter their name, unless they were the last to use this tab.
@@ -248,19 +336,57 @@ impl SharedBrowser {
             return;
         }
 
-        if tab.world.records.change_student(self.students[who].name()) {
-            tab.world.send(StudentEvent::Changed);
-            tab.world.settle();
-            assert_eq!(tab.world.state.student_name(), Some(self.students[who].name()));
+        let student = &self.students[who];
+        sign_in(&mut tab.world, SignIn::change_student(student.name()), &student.spellings);
+        assert_eq!(tab.world.state.student_name(), Some(student.name()));
+        assert_shows_no_work(&mut tab.world);
+    }
+
+    /// These students only ever work on tasks, so each run with an action is someone's.
+    fn note_run_owners(&mut self) {
+        for tab in &self.tabs {
+            for run in tab.world.database.values().filter(|run| !run.is_idle) {
+                self.run_owners.entry(run.line.clone()).or_insert(tab.student.expect("a student"));
+            }
         }
     }
 
-    fn assert_everyone_hands_in_own_work(&self) {
-        for student in &self.students {
+    fn assert_everyone_has_only_own_work(&self) {
+        for (who, student) in self.students.iter().enumerate() {
             // Looking at a copy keeps the check from changing who new tabs start with.
             let mut records = Records::new(Box::new(self.storage.copy()));
             records.change_student(student.name());
+
             student.assert_hands_in_own_work(&records.current());
+            assert!(records.others().len() <= 1, "a student is split: {:?}", records.others());
+            for (lineage, owner) in &self.run_owners {
+                assert_eq!(records.may_see_run(lineage), *owner == who, "{}", student.name());
+            }
+        }
+    }
+}
+
+/// Saves a progress file, and checks that the student could hand it in from another browser.
+fn save_file(tab: &mut World, student: &mut Student) {
+    let file = Record::parse(&tab.records.current().to_text()).expect("a record");
+
+    let mut elsewhere = Records::new(Box::new(TabStorage::default()));
+    elsewhere.sign_in(&SignIn::load_file(file.clone())).expect("no question");
+    student.assert_hands_in_own_work(&elsewhere.current());
+
+    student.file = Some((file, student.programs.clone()));
+}
+
+/// Loads the student's latest file, which may be older than their work and their name.
+fn load_file(tab: &mut World, student: &mut Student) {
+    let Some((file, programs)) = student.file.clone() else { return };
+    sign_in(tab, SignIn::load_file(file), &student.spellings);
+    assert_eq!(tab.state.student_name(), Some(student.name()));
+
+    if programs.in_editor.is_some() {
+        student.programs.in_editor = programs.in_editor;
+        if programs.has_passed || !student.programs.has_passed {
+            student.programs.submitted = programs.submitted;
         }
     }
 }
@@ -310,24 +436,45 @@ fn answer_problem(tab: &mut World, student: &mut Student) {
     }
 }
 
-/// Changes the record as the editor does, which isn't part of the model.
+/// Does what the editor does, which isn't part of the model.
 fn work_on_exercise(tab: &mut World, student: &mut Student, number: u64) {
     let exercise = &EXERCISES[0];
-    let saved = tab.records.current().program(exercise).map(String::from);
-    assert_eq!(saved.as_ref(), student.program.as_ref().map(|(text, _)| text));
+    assert_eq!(tab.records.current().program(exercise), student.programs.in_editor.as_deref());
 
-    if number.is_multiple_of(3) {
+    if number.is_multiple_of(5) {
         tab.records.change(|record| record.progress.watch(&exercise.slug()));
         student.has_viewed_program = true;
         return;
     }
 
     let text = format!("// {} {number}", student.name());
+    let source = Source::new(&*text);
+    let cluster = ClusterConfig { nodes: exercise.nodes(), seed: 1 };
+    tab.send(GuideRequest::Build(exercise.id));
+    tab.send(EditorEvent::Preview(
+        Program { nodes: Vec::new(), source: source.clone() },
+        Some(cluster),
+    ));
+    tab.settle();
+    tab.send(StudentEvent::RunsExercise);
+
+    // The student runs the tests, and then opens *Hand in…* whatever the result was.
+    let passes = number.is_multiple_of(3);
+    let program = ExerciseProgram { exercise, source };
     tab.records.change(|record| {
         record.save_program(exercise, &text);
-        record.submit_program(&ExerciseProgram { exercise, source: Source::new(&*text) });
+        if passes {
+            record.pass_exercise(&program);
+        }
+        record.submit_program(&program);
     });
-    student.program = Some((text, student.has_viewed_program));
+
+    let programs = &mut student.programs;
+    if passes || !programs.has_passed {
+        programs.submitted = Some((text.clone(), student.has_viewed_program));
+        programs.has_passed = passes;
+    }
+    programs.in_editor = Some(text);
 }
 
 #[test]

@@ -34,6 +34,7 @@ enum Task {
     OpenDatabase(Option<TabRun>),
     Find(TabRun),
     Write(Rc<StoredRun>),
+    Delete(Vec<String>),
     Connect,
     ToServer(FromPage),
 }
@@ -79,7 +80,9 @@ impl World {
 
     /// Opens the app in a new tab, which shares the students' records with the other tabs.
     pub(super) fn new_tab(storage: &TabStorage) -> Self {
-        Self::with_storage("?paused", false, 1, storage.new_tab())
+        // Each tab needs its own random numbers, or else their runs would get the same IDs.
+        let storage = storage.new_tab();
+        Self::with_storage("?paused", false, storage.tab_count(), storage)
     }
 
     fn with_storage(
@@ -180,6 +183,7 @@ impl World {
             }
             Effect::OpenStorage(lookup) => self.later(Part::Database, Task::OpenDatabase(lookup)),
             Effect::Save(run) => self.later(Part::Database, Task::Write(run)),
+            Effect::DeleteSavedRuns(lineages) => self.later(Part::Database, Task::Delete(lineages)),
             Effect::Backup(runs) => self.backup = runs,
             Effect::Connect => self.later(Part::Server, Task::Connect),
             Effect::ToServer(message) if self.is_connected => {
@@ -237,6 +241,7 @@ impl World {
                 self.write(Rc::clone(&run));
                 self.send(StorageEvent::Written { run, is_saved: true });
             }
+            Task::Delete(lineages) => self.database.retain(|_, run| !lineages.contains(&run.line)),
             Task::Connect => {
                 self.is_connected = self.server.is_some();
                 self.send(if self.is_connected {

@@ -93,6 +93,7 @@ async fn solve_as_student(address: &str) -> Result<String, Box<dyn Error + Send 
         student.click("button", "Correct my name…").await?;
         student.fill("Your name", NAME).await?;
         student.click("button", "Correct the name").await?;
+        student.click("button", "Yes, it's my work").await?;
         student.wait_for_text(&format!("Working as {NAME}")).await?;
         student.run_js(CAPTURE_DOWNLOADS).await?;
         submission = download_file(student, "Save as file").await?;

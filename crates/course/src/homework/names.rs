@@ -60,7 +60,7 @@ pub(crate) fn could_be_same_person(name: &str, listed_name: &str) -> bool {
 }
 
 /// Whether two spellings have all the same words, so that they count as one student's name.
-pub fn same_name(name: &str, other: &str) -> bool {
+pub(crate) fn same_name(name: &str, other: &str) -> bool {
     let sorted_words = |name: &str| Vec::from_iter(BTreeSet::from_iter(name_words(name))).join(" ");
     let name = sorted_words(name);
     let other = sorted_words(other);
@@ -68,6 +68,16 @@ pub fn same_name(name: &str, other: &str) -> bool {
     // Removing the accents can change the order of the words, so sort them again.
     let keys = NameKeys::new([&*name, &*other].into_iter());
     sorted_words(&keys.key(&name)) == sorted_words(&keys.key(&other))
+}
+
+/// Like [`same_name`], except that "Li Yang" and "Yang Li" may be two people. Only a comma shows
+/// that the family name has moved to the front.
+pub(crate) fn same_name_in_order(name: &str, other: &str) -> bool {
+    let key = |name: &str| match name.split_once(',') {
+        Some((family_name, given_name)) => joined_key(&format!("{given_name} {family_name}")),
+        None => joined_key(name),
+    };
+    same_name(name, other) && key(name) == key(other)
 }
 
 /// Whether two names differ only by what looks like a typo in one word. Numbers and short words

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::course_file::lesson::Slug;
+use crate::homework::names::could_be_same_person;
 use crate::homework::{MAX_FIELD_CHARS, Part, SubmittedWork, Work};
 
 /// Short seeds keep a set's ID readable in the gradebook's exports.
@@ -150,6 +151,12 @@ impl PracticeSubmission {
     /// Whether a student with this name gets the problems that were answered.
     pub fn is_variant_for(&self, name: &str) -> bool {
         self.set.problems.variant_for_attempt(name, self.attempt) == self.variant()
+    }
+
+    /// Whether the attempt was started under a name that has nothing in common with this one, so
+    /// that the teacher is asked to check it.
+    pub fn was_started_under_other_name(&self, name: &str) -> bool {
+        !could_be_same_person(&self.name, name)
     }
 
     /// The number of problems that have a response.

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::challenge::grading::SolutionPoint;
 use crate::course_file::lesson::Slug;
 use crate::exercises::ExerciseProgram;
-use crate::homework::SubmittedWork;
 use crate::homework::practice::PracticeSubmission;
+use crate::homework::{BadHomework, SubmittedWork};
 use crate::progress::BestResult;
 
 /// A student's best submission for each challenge, latest submission for each exercise, and
@@ -52,11 +52,13 @@ impl Solution {
 
     /// Parses the stored submission. Returns `None` if its link is damaged, or if it was made for a
     /// text of the challenge that's no longer accepted.
-    fn answer(&self) -> Option<SubmittedWork> {
+    pub(super) fn answer(&self) -> Option<SubmittedWork> {
         let answer = SubmittedWork::parse(&self.link).ok()?;
         let is_valid = match PracticeSubmission::from_answer(&answer) {
             Some(submission) => submission.is_ok(),
-            None => answer.exercise().is_some() || answer.challenge().is_ok(),
+            None if answer.exercise().is_some() => true,
+            // The teacher grades a challenge with a program against their own copy of it.
+            None => matches!(answer.challenge(), Ok(_) | Err(BadHomework::OwnProgram)),
         };
         is_valid.then_some(answer)
     }
@@ -105,8 +107,7 @@ impl Solutions {
         self.saved.push(better.unwrap_or(new));
     }
 
-    /// Saves a submission for an exercise. It always replaces the earlier one, because it's up to
-    /// the student to decide which program is better.
+    /// Saves a submission for an exercise. It replaces the earlier one.
     pub fn replace(&mut self, answer: &SubmittedWork) {
         self.take(&answer.challenge);
         self.saved.push(Solution::new(answer, 0, Duration::ZERO));

@@ -268,7 +268,8 @@ impl ExerciseState {
         Some(other)
     }
 
-    /// Offers the student's own program for submission, even if the editor shows the solution.
+    /// Offers the student's own program for submission, even if the editor shows the solution. If
+    /// only an earlier version has passed, that one is offered instead.
     fn hand_in(&self, in_editor: ExerciseProgram, props: &Props) {
         let source = self.own_program.as_deref().map_or(in_editor.source, Source::new);
         student::change(&props.session, |record| {

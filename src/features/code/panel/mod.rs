@@ -25,6 +25,7 @@ use crate::model::LoadState;
 use crate::model::editor::EditorEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::run::programs::ProgramEvent;
+use crate::model::student::StudentEvent;
 use crate::ui::session::Session;
 
 /// How long after the last keystroke the program runs.
@@ -381,6 +382,7 @@ impl CodePanel {
         }
 
         let previous_text = self.draft.text.clone();
+        let has_program = run.program.is_some();
         match run.program {
             Some(program) => self.show_program(session, program, previous.is_none()),
             None => self.check_and_auto_run(session),
@@ -394,6 +396,10 @@ impl CodePanel {
                 session.send(GuideRequest::StopBuilding);
             }
             self.save_exercise(ctx);
+        }
+
+        if self.exercise.is_some() && has_program {
+            session.send(StudentEvent::RunsExercise);
         }
     }
 

@@ -1,8 +1,14 @@
-//! What students see of their practice sets must agree with what the teacher sees.
+//! What students see of their work must agree with what the teacher sees.
+
+use std::rc::Rc;
 
 use expect_test::expect;
-use kvorum_course::{AssignedSet, Record, RecordUpdate, SubmissionGrader, Submissions};
+use kvorum_course::{
+    AssignedSet, Challenge, EXERCISES, Entry, ExerciseProgram, Part, Record, RecordUpdate,
+    SubmissionGrader, Submissions, SubmittedWork, try_solution,
+};
 use kvorum_practice::{Kind, Problem, Response};
+use kvorum_sim::program::Source;
 use yew::{Callback, Html, LocalServerRenderer, Properties, component};
 
 use super::student::answer::submission_status;
@@ -89,4 +95,60 @@ fn the_status_of_a_submitted_set_says_whether_it_passes() {
     // Six of the eight answers must be correct.
     expect!["Your best attempt at the practice set is included (8 of 8 answered, 6 correct). This attempt passes."].assert_eq(&status(6, 2));
     expect!["Your best attempt at the practice set is included (8 of 8 answered, 5 correct). This attempt doesn't pass. To pass, you need at least 75% correct (6 of 8)."].assert_eq(&status(5, 3));
+}
+
+#[test]
+fn the_status_of_a_set_says_if_it_was_started_under_an_unrelated_name() {
+    let work = work(6, 2);
+    let status = |name: &str| {
+        let submission = SubmittedWork { name: name.into(), ..submissions(&work).remove(0) };
+        submission_status(&submission, &work)
+    };
+
+    assert!(
+        status("Bo Lind")
+            .ends_with("You started it as “Ada”, so your teacher may have to accept it.")
+    );
+    assert!(status("Ada Okafor").ends_with("This attempt passes."));
+}
+
+fn is_done(part: &Part, work: &Record) -> bool {
+    PartRow::for_part(part, work).unwrap().is_done()
+}
+
+#[test]
+fn an_exercise_is_done_only_if_the_program_to_hand_in_has_passed() {
+    let exercise = &EXERCISES[0];
+    let part = Part::Known(exercise.slug());
+    let program = |text: &str| ExerciseProgram { exercise, source: Source::new(text) };
+
+    // An earlier release let a failing program replace a passing one.
+    let mut work = Record::default();
+    work.submit_program(&program("// broken"));
+    work.progress.built(&exercise.slug(), 1, 0);
+    assert!(!is_done(&part, &work));
+
+    work.pass_exercise(&program("// works"));
+    work.save_program(exercise, "// broken");
+    work.submit_program(&program("// broken"));
+    assert!(is_done(&part, &work));
+    let status = submission_status(&submissions(&work)[0], &work);
+    assert!(status.contains("This is the version that passed the tests."), "{status}");
+}
+
+#[test]
+fn a_challenge_that_the_teacher_has_changed_is_no_longer_done() {
+    let text =
+        Entry::named("quiet-election").unwrap().text.replace("#id quiet-election", "#id own");
+    let challenge = Rc::new(Challenge::parse(&text).unwrap());
+    let (grade, recording, _) = try_solution(&challenge).unwrap();
+    let solved = grade.solved.unwrap();
+    let answer = SubmittedWork::new(&challenge, &recording, solved, 0);
+    let mut work = Record::default();
+    work.apply(RecordUpdate::SolvedChallenge(Box::new(answer), solved));
+
+    let changed = text.replacen(&challenge.heading.title, "Another title", 1);
+
+    assert!(is_done(&Part::Own(text), &work));
+    assert!(!is_done(&Part::Own(changed), &work));
 }

@@ -8,6 +8,7 @@
 mod migration;
 mod practice;
 mod programs;
+pub(crate) mod sign_in;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::challenge::grading::SolutionPoint;
 use crate::course_file::lesson::Slug;
+use crate::homework::names::same_name_in_order;
 use crate::homework::solutions::Solutions;
 use crate::homework::{MAX_FIELD_CHARS, SubmittedWork};
 use crate::lesson::quiz::QuizResults;
@@ -34,6 +36,9 @@ pub struct Record {
     /// Empty until the student enters a name.
     #[serde(default, skip_serializing_if = "is_default")]
     name: String,
+    /// The names that the student has corrected, which their older progress files still have.
+    #[serde(default, skip_serializing_if = "is_default")]
+    former_names: Vec<String>,
     #[serde(flatten)]
     pub progress: Progress,
     /// The number of hints that the student has ever taken in each challenge and exercise.
@@ -49,6 +54,17 @@ pub struct Record {
     responses: PracticeResponses,
     #[serde(default, skip_serializing_if = "is_default")]
     practice: PracticeResults,
+    /// The lineages of the saved runs that the student made for a challenge or an exercise.
+    #[serde(default, skip_serializing_if = "is_default")]
+    runs: Vec<String>,
+}
+
+fn add_missing(list: &mut Vec<String>, items: &[String]) {
+    for item in items {
+        if !list.contains(item) {
+            list.push(item.clone());
+        }
+    }
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -83,6 +99,8 @@ pub enum RecordUpdate {
     AnsweredQuiz(Slug, QuizResults),
     TookHelp(Slug, Help),
     SolvedChallenge(Box<SubmittedWork>, SolutionPoint),
+    /// Used the saved run with this lineage for a challenge or an exercise.
+    WorkedOnRun(String),
     /// Checked the first answer to a practice problem.
     Practiced {
         problem: ProblemId,
@@ -102,9 +120,35 @@ impl Record {
         &self.name
     }
 
-    /// Whether the record holds anything other than a name.
+    /// Whether the record holds anything other than names.
     pub fn has_work(&self) -> bool {
-        *self != Self { name: self.name.clone(), ..Self::default() }
+        let former_names = self.former_names.clone();
+        *self != Self { name: self.name.clone(), former_names, ..Self::default() }
+    }
+
+    fn was_called(&self, name: &str) -> bool {
+        self.former_names.iter().any(|former| same_name_in_order(former, name))
+    }
+
+    fn add_former_name(&mut self, name: &str) {
+        if !name.is_empty() && !same_name_in_order(name, &self.name) && !self.was_called(name) {
+            self.former_names.push(name.to_string());
+        }
+    }
+
+    fn remove_former_name(&mut self, name: &str) {
+        self.former_names.retain(|former| !same_name_in_order(former, name));
+    }
+
+    fn rename(&mut self, name: String) {
+        self.remove_former_name(&name);
+        let old_name = std::mem::replace(&mut self.name, name);
+        self.add_former_name(&old_name);
+    }
+
+    /// Whether the student made the saved run with this lineage for one of their tasks.
+    pub fn has_run(&self, lineage: &str) -> bool {
+        self.runs.iter().any(|run| run == lineage)
     }
 
     /// Records what the student did. Applying an update twice has no further effect.
@@ -116,6 +160,7 @@ impl Record {
             RecordUpdate::AnsweredQuiz(lesson, results) => self.add_quiz_results(&lesson, &results),
             RecordUpdate::TookHelp(task, help) => self.add_help(&task, help),
             RecordUpdate::SolvedChallenge(answer, solved) => self.add_solution(*answer, solved),
+            RecordUpdate::WorkedOnRun(lineage) => add_missing(&mut self.runs, &[lineage]),
             RecordUpdate::Practiced { problem, is_correct } => {
                 self.practice.0.record(problem, is_correct);
             }
@@ -171,9 +216,13 @@ impl Record {
         }
     }
 
-    /// Whether there's something to hand in for this task.
-    pub fn has_submission(&self, task: &Slug) -> bool {
+    fn has_submission(&self, task: &Slug) -> bool {
         self.solutions.has(task)
+    }
+
+    /// What will be handed in for a challenge or an exercise, without the student's name.
+    pub fn submission(&self, task: &Slug) -> Option<SubmittedWork> {
+        self.solutions.latest(task)?.answer()
     }
 
     /// The latest submission for each task, most recent first and without the student's name. For a
@@ -202,6 +251,15 @@ impl Record {
 
         self.responses.merge(&other.responses);
         self.practice.merge(&other.practice);
+        add_missing(&mut self.runs, &other.runs);
+        add_missing(&mut self.former_names, &other.former_names);
+    }
+
+    /// Merges a record of the same student, who may have had another name in it.
+    fn absorb(&mut self, other: &Self) {
+        self.merge(other);
+        self.add_former_name(&other.name);
+        self.remove_former_name(&self.name.clone());
     }
 
     /// Serializes the record for the browser's storage or a file.

@@ -64,8 +64,26 @@ impl Record {
         saved.is_some_and(|saved| saved.passed.contains(&program.source.digest().0))
     }
 
-    /// Makes this the program to hand in for its exercise, whether or not it passes.
-    pub fn submit_program(&mut self, program: &ExerciseProgram) -> SubmittedWork {
+    /// Makes this the program to hand in for its exercise. Once the student has passed, only
+    /// another program that has passed can take its place.
+    pub fn submit_program(&mut self, program: &ExerciseProgram) {
+        let exercise = program.exercise.slug();
+        let has_points_to_lose =
+            self.progress.challenges.contains_key(&exercise) && self.has_submission(&exercise);
+        if self.has_passed(program) || !has_points_to_lose {
+            self.replace_submission(program);
+        }
+    }
+
+    /// Records that a program has passed the tests, and makes it the one to hand in.
+    pub fn pass_exercise(&mut self, program: &ExerciseProgram) {
+        let submission = self.replace_submission(program);
+        let lines_changed = program.exercise.lines_changed(program.source.text());
+        self.progress.built(&submission.challenge, lines_changed, help_count(&submission));
+        self.programs.or_default(submission.challenge).add_pass(program.source.digest().0);
+    }
+
+    fn replace_submission(&mut self, program: &ExerciseProgram) -> SubmittedWork {
         // After a pass, viewing the solution isn't recorded, but handing it in unchanged is.
         let is_passed = self.progress.challenges.contains_key(&program.exercise.slug());
         let watched = is_passed && program.source.text() == program.exercise.solution();
@@ -74,13 +92,5 @@ impl Record {
             self.with_effort(SubmittedWork { watched, ..SubmittedWork::for_exercise(program) });
         self.solutions.replace(&submission);
         submission
-    }
-
-    /// Records that a program has passed the tests, and makes it the one to hand in.
-    pub fn pass_exercise(&mut self, program: &ExerciseProgram) {
-        let submission = self.submit_program(program);
-        let lines_changed = program.exercise.lines_changed(program.source.text());
-        self.progress.built(&submission.challenge, lines_changed, help_count(&submission));
-        self.programs.or_default(submission.challenge).add_pass(program.source.digest().0);
     }
 }

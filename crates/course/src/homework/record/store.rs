@@ -11,7 +11,7 @@ use std::rc::Rc;
 use kvorum_determinism::digest::Digest;
 
 use crate::homework::MAX_FIELD_CHARS;
-use crate::homework::names::{is_respelling, same_name};
+use crate::homework::names::{is_respelling, same_name_in_order};
 use crate::homework::record::{Record, migration};
 
 /// A record's key is this prefix followed by its ID.
@@ -108,18 +108,33 @@ impl Records {
         self.problem.take()
     }
 
-    /// The IDs and names of the other records that have a name or any work, sorted by name.
+    /// The IDs and names of the other students, sorted by name.
     pub fn others(&mut self) -> Vec<(RecordId, String)> {
         let own_id = self.student();
-        let mut others = Vec::new();
-        for id in self.ids().into_iter().filter(|id| *id != own_id) {
-            let record = self.read(id);
-            if *record != Record::default() {
-                others.push((id, record.name.clone()));
-            }
-        }
+        let others = self.students().into_iter().filter(|(id, _)| *id != own_id);
+        let mut others: Vec<_> = others.map(|(id, record)| (id, record.name.clone())).collect();
         others.sort_by(|(_, a), (_, b)| a.cmp(b));
         others
+    }
+
+    /// The records that have a name or any work, except those left behind by a corrected name.
+    pub(super) fn students(&mut self) -> Vec<(RecordId, Rc<Record>)> {
+        let all = self.all();
+        let is_corrected = |name: &str| all.iter().any(|(_, record)| record.was_called(name));
+
+        let mut students = all.clone();
+        students.retain(|(_, record)| **record != Record::default() && !is_corrected(&record.name));
+        students
+    }
+
+    /// Whether the tab's student may see the saved run with this lineage. They may unless someone
+    /// else made it for a task.
+    pub fn may_see_run(&mut self, lineage: &str) -> bool {
+        self.current().has_run(lineage) || !self.has_owner(lineage)
+    }
+
+    fn has_owner(&mut self, lineage: &str) -> bool {
+        self.all().iter().any(|(_, record)| record.has_run(lineage))
     }
 
     /// Makes this the student of this tab and of new tabs. Other open tabs keep their students.
@@ -138,48 +153,47 @@ impl Records {
         id != previous
     }
 
-    /// Whether [`Self::set_name`] might give one student's work to another, so that the user has
-    /// to confirm that the work is theirs.
-    pub fn could_be_other_student(&mut self, name: &str) -> bool {
-        let record = self.current();
-        if record.name.is_empty() {
-            return record.has_work();
-        }
-        !self.is_typo_fix(name)
-    }
-
     /// Puts the work of the tab's student under this name, where it joins any work that's already
     /// there.
     pub fn set_name(&mut self, name: &str) {
-        let old_id = self.student();
-        let old = self.read(old_id);
-
-        let is_first_name = old.name.is_empty() && self.find(name).is_none();
-        if is_first_name || self.is_typo_fix(name) {
-            self.write(old_id, |record| record.name = clean_name(name));
-            return self.switch_to(old_id);
+        let own_id = self.student();
+        let own = self.read(own_id);
+        if let Some(id) = self.find(name).filter(|id| *id != own_id) {
+            return self.join(id);
         }
 
+        // Renaming in place takes the student's other tabs along.
+        self.write(own_id, |record| record.rename(clean_name(name)));
+        self.switch_to(own_id);
+
+        // An unrelated name may be a classmate's after all, so a copy of the work stays under it.
+        if !own.name.is_empty() && own.has_work() && !is_respelling(&own.name, name) {
+            let copy = Record { former_names: Vec::new(), ..Record::clone(&own) };
+            let id = self.unused_id(&own.name);
+            self.write(id, |record| *record = copy);
+        }
+    }
+
+    /// Adds the work of the tab's student to another record, and switches to that one.
+    fn join(&mut self, id: RecordId) {
+        let own = self.current();
+        let is_saved = self.write(id, |record| record.absorb(&own));
+
         // The old name may be a classmate's after all, so a named record is only ever copied.
-        let id = self.find_or_create(name);
-        let is_saved = self.write(id, |record| record.merge(&old));
-        if old.name.is_empty() && is_saved {
-            self.write(old_id, |record| *record = Record::default());
+        if !own.name.is_empty() {
+            self.change(|record| record.former_names.clear());
+        } else if is_saved {
+            self.change(|record| *record = Record::default());
         }
         self.switch_to(id);
     }
 
-    /// Adds a progress file to the record of the student named in it, and switches to that student.
-    /// A file without a name is added to the tab's record. Returns whether the student changed.
-    pub fn load(&mut self, file: &Record) -> bool {
-        let has_changed = !file.name.is_empty() && self.change_student(&file.name);
-        self.change(|record| record.merge(file));
-        has_changed
-    }
-
-    /// Deletes the name and all the work of the tab's student.
-    pub fn delete(&mut self) {
+    /// Deletes the name and all the work of the tab's student. Returns the lineages of their saved
+    /// runs, which the caller has to delete.
+    pub fn delete(&mut self) -> Vec<String> {
+        let mut runs = self.current().runs.clone();
         self.change(|record| *record = Record::default());
+        runs.retain(|lineage| !self.has_owner(lineage));
 
         // The student's other tabs mustn't end up working for whoever enters a name next.
         let blank = self.unused_id("");
@@ -191,19 +205,11 @@ impl Records {
         if self.storage.get(MIGRATED_KEY) == Some(old_data.digest()) {
             old_data.keys().for_each(|key| self.storage.remove(key));
         }
-    }
-
-    /// Whether `name` is a slightly different spelling of the tab's student, and nobody else's name.
-    fn is_typo_fix(&mut self, name: &str) -> bool {
-        let own_id = self.student();
-        let own = self.read(own_id);
-        !own.name.is_empty()
-            && is_respelling(&own.name, name)
-            && self.find(name).is_none_or(|id| id == own_id)
+        runs
     }
 
     /// The ID of the tab's student. The first call decides who that is.
-    fn student(&mut self) -> RecordId {
+    pub(super) fn student(&mut self) -> RecordId {
         if let Some(id) = self.student {
             return id;
         }
@@ -270,6 +276,10 @@ impl Records {
         self.find_or_create(name)
     }
 
+    fn all(&mut self) -> Vec<(RecordId, Rc<Record>)> {
+        self.ids().into_iter().map(|id| (id, self.read(id))).collect()
+    }
+
     fn ids(&self) -> Vec<RecordId> {
         let keys = self.storage.keys();
         let stored =
@@ -281,7 +291,7 @@ impl Records {
     }
 
     /// Finds a student by name. "Hung" matches both "Hùng" and "Hưng", so the exact spelling wins.
-    fn find(&mut self, name: &str) -> Option<RecordId> {
+    pub(super) fn find(&mut self, name: &str) -> Option<RecordId> {
         let name = clean_name(name);
         let mut found = None;
         for id in self.ids() {
@@ -292,7 +302,7 @@ impl Records {
             if record.name == name {
                 return Some(id);
             }
-            if same_name(&record.name, &name) {
+            if same_name_in_order(&record.name, &name) {
                 found = Some(id);
             }
         }
@@ -356,7 +366,7 @@ impl Records {
     }
 
     /// Changes a record, and returns whether the browser has stored the result.
-    fn write(&mut self, id: RecordId, change: impl FnOnce(&mut Record)) -> bool {
+    pub(super) fn write(&mut self, id: RecordId, change: impl FnOnce(&mut Record)) -> bool {
         let before = self.read(id);
         let mut record = Record::clone(&before);
         change(&mut record);

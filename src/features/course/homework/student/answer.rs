@@ -8,7 +8,7 @@ use crate::features::course::homework::student::work::{SetAttempt, as_practice_s
 /// Tells the student what a submission contains and whether it passes.
 pub(crate) fn submission_status(submission: &SubmittedWork, record: &Record) -> String {
     if let Some(practice) = as_practice_submission(submission) {
-        return practice_status(&SetAttempt::grade(practice));
+        return practice_status(&SetAttempt::grade(practice), &submission.name);
     }
     if let Some(program) = submission.trial() {
         return program_status(&program, record);
@@ -28,7 +28,7 @@ pub(crate) fn submission_status(submission: &SubmittedWork, record: &Record) -> 
     }
 }
 
-fn practice_status(attempt: &SetAttempt) -> String {
+fn practice_status(attempt: &SetAttempt, name: &str) -> String {
     let subject = if attempt.submission.variant().allows_retakes() {
         "Your best attempt at the practice set"
     } else {
@@ -36,15 +36,32 @@ fn practice_status(attempt: &SetAttempt) -> String {
     };
     let advice =
         if attempt.is_finished() { "" } else { " You can hand it in now or finish it first." };
-    format!("{subject} is included ({}). {}{advice}", attempt.summary(), attempt.score().verdict())
+    let status = format!(
+        "{subject} is included ({}). {}{advice}",
+        attempt.summary(),
+        attempt.score().verdict()
+    );
+
+    if !attempt.submission.was_started_under_other_name(name) {
+        return status;
+    }
+    format!(
+        "{status} You started it as “{}”, so your teacher may have to accept it.",
+        attempt.submission.name
+    )
 }
 
 /// Says whether this exact version of a program has passed its exercise's tests.
 fn program_status(program: &ExerciseProgram, record: &Record) -> String {
-    let result = if record.has_passed(program) {
-        " It passed the tests."
-    } else {
-        " This version hasn't passed the tests yet."
+    let has_changed =
+        record.program(program.exercise).is_some_and(|text| text != program.source.text());
+    let result = match (record.has_passed(program), has_changed) {
+        (true, false) => " It passed the tests.",
+        (true, true) => {
+            " This is the version that passed the tests. Your changes since then will be included \
+             once they pass too."
+        }
+        (false, _) => " This version hasn't passed the tests yet.",
     };
     format!("Your program for “{}” is included.{result}", program.exercise.heading())
 }

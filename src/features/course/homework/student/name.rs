@@ -1,11 +1,14 @@
 //! Says who is working, and lets them enter a name, change students, or correct their name.
 
-use kvorum_course::{RecordId, Records, same_name};
+use std::rc::Rc;
+
+use kvorum_course::{Record, RecordId, Records, SignIn, SignInQuestion};
 use yew::{Html, MouseEvent, UseStateHandle, hook, html, use_state_eq};
 
 use crate::browser::focus;
 use crate::features::course::homework::form::text_field;
 use crate::features::course::homework::student::StudentProps;
+use crate::features::course::homework::student::work::{as_practice_submission, submissions};
 use crate::model::Event;
 use crate::model::startup::StorageKey;
 use crate::ui::student;
@@ -26,9 +29,10 @@ enum Purpose {
 struct Form {
     purpose: Option<Purpose>,
     typed: String,
-    /// Whether the user is being asked if the work in this record is theirs.
-    is_asking: bool,
+    /// What the user is being asked, and the request that's waiting for their answer.
+    question: Option<(SignInQuestion, SignIn)>,
     problem: Option<&'static str>,
+    has_loaded_file: bool,
 }
 
 #[derive(Clone)]
@@ -51,8 +55,9 @@ impl NameField {
             return true;
         }
 
-        self.submit();
-        !self.student.record.has_work() && !student::record(&self.student.session).has_work()
+        self.submit()
+            && !self.student.record.has_work()
+            && !student::record(&self.student.session).has_work()
     }
 
     /// Moves the focus to the field, and explains why it's needed.
@@ -61,58 +66,63 @@ impl NameField {
         focus::set(FIRST_CONTROL);
     }
 
-    fn submit(&self) {
+    /// Whether the last thing that happened here is that a progress file was loaded.
+    pub(crate) fn has_loaded_file(&self) -> bool {
+        self.form.has_loaded_file
+    }
+
+    /// Returns whether the typed name was accepted without a question.
+    fn submit(&self) -> bool {
         let name = self.form.typed.trim();
         if name.is_empty() {
-            return self.ask_for_name("Enter your name.");
-        }
-        if self.form.purpose == Some(Purpose::ChangeStudent) {
-            return self.change_student();
+            self.ask_for_name("Enter your name.");
+            return false;
         }
 
+        match self.form.purpose {
+            Some(Purpose::ChangeStudent) => self.sign_in(SignIn::change_student(name)),
+            Some(Purpose::CorrectName) | None => self.sign_in(SignIn::set_name(name)),
+        }
+    }
+
+    /// Carries out `request`, or else asks the user about it and returns `false`.
+    pub(crate) fn sign_in(&self, request: SignIn) -> bool {
         let session = &self.student.session;
-        if student::with_records(session, |records| records.could_be_other_student(name)) {
-            self.form.set(Form { is_asking: true, problem: None, ..Form::clone(&self.form) });
-            move_focus(".homework-name [role=group]");
-        } else {
-            self.keep_work();
+        let previous = student::record(session);
+
+        match student::with_records(session, |records| records.sign_in(&request)) {
+            Ok(has_changed) => {
+                self.report_student(has_changed.then_some(previous));
+                self.show(Form { has_loaded_file: request.file().is_some(), ..Form::default() });
+                true
+            }
+            Err(question) => {
+                self.form.set(Form { question: Some((question, request)), ..Form::default() });
+                move_focus(".homework-name [role=group]");
+                false
+            }
         }
-    }
-
-    /// Puts the work so far under the typed name.
-    fn keep_work(&self) {
-        self.update_records(|records| {
-            let had_work = records.current().has_work();
-            records.set_name(&self.form.typed);
-            // A returning student's tasks have to be opened again from their own record.
-            !had_work && records.current().has_work()
-        });
-    }
-
-    /// Leaves the work so far where it is, and continues as the student with the typed name.
-    fn change_student(&self) {
-        self.update_records(|records| records.change_student(&self.form.typed));
     }
 
     fn switch_to(&self, id: RecordId) {
-        self.update_records(|records| {
-            records.switch_to(id);
-            true
-        });
+        let session = &self.student.session;
+        let previous = student::record(session);
+        student::with_records(session, |records| records.switch_to(id));
+
+        self.report_student(Some(previous));
+        self.show(Form::default());
     }
 
-    /// Applies `update`, which returns whether the student has changed, and closes the form.
-    fn update_records(&self, update: impl FnOnce(&mut Records) -> bool) {
+    /// Tells the model who is working now. `previous` is present if that's another student.
+    fn report_student(&self, previous: Option<Rc<Record>>) {
         let session = &self.student.session;
-        if student::with_records(session, update) {
-            student::send_change_of_student(session);
-        } else {
-            student::send_record(session);
+        match previous {
+            Some(previous) => student::send_change_of_student(session, previous),
+            None => student::send_record(session),
         }
 
         // A live class suggests the same name.
         session.send(Event::Store(StorageKey::Name, student::record(session).name().to_string()));
-        self.show(Form::default());
     }
 
     /// Replaces the form. That removes the control that has the focus, so this also moves the focus.
@@ -133,8 +143,8 @@ fn move_focus(selector: &str) {
 impl NameField {
     pub(crate) fn view(&self) -> Html {
         let name = self.student.record.name();
-        let contents = if self.form.is_asking {
-            self.question()
+        let contents = if let Some((question, request)) = &self.form.question {
+            self.question(question, request)
         } else if name.is_empty() || self.form.purpose.is_some() {
             self.name_form()
         } else {
@@ -213,20 +223,19 @@ impl NameField {
     }
 
     /// Asks whose work this is. Only the student knows whether it's a classmate's.
-    fn question(&self) -> Html {
-        let old_name = self.student.record.name();
-        let typed = self.form.typed.trim();
-        let others = student::with_records(&self.student.session, Records::others);
-        let is_classmates_name = others.iter().any(|(_, name)| same_name(name, typed));
-        let question = if old_name.is_empty() {
-            format!("This browser has work that was done without a name. Is it yours, {typed}?")
-        } else if is_classmates_name {
-            format!(
-                "“{typed}” already has work in this browser. Is the work of “{old_name}” yours \
-                 too? If so, the two will be combined."
-            )
-        } else {
-            format!("“{typed}” doesn't look like a typo for “{old_name}”. Is this your own work?")
+    fn question(&self, question: &SignInQuestion, request: &SignIn) -> Html {
+        let record = &self.student.record;
+        let (yes, no) = match question {
+            SignInQuestion::SameStudent { .. } => ("Yes, that's me", "No, that's someone else"),
+            SignInQuestion::UnnamedWork { .. } | SignInQuestion::NamedWork { .. } => {
+                ("Yes, it's my work", "No, it's someone else's")
+            }
+        };
+        let answer_button = |label: &str, is_yes: bool| {
+            let request = request.clone().with_answer(question, is_yes);
+            self.button(label, move |field| {
+                field.sign_in(request.clone());
+            })
         };
 
         html! {
@@ -238,10 +247,18 @@ impl NameField {
                 aria-labelledby="whose-work"
                 tabindex="-1"
             >
-                <p id="whose-work">{ question }</p>
-                <div class="row">
-                    { self.button("Yes, it's my work", Self::keep_work) }
-                    { self.button("No, it's someone else's", Self::change_student) }
+                <p id="whose-work">{ question_text(question, record.name()) }</p>
+                if let SignInQuestion::NamedWork { name, .. } = question && has_set_under_other_name(record, name) {
+                    <p>
+                        { "Your teacher will see the name that you started your practice set \
+                           under, and may have to accept the set before it earns points." }
+                    </p>
+                }
+                <div
+                    class="row"
+                >
+                    { answer_button(yes, true) }
+                    { answer_button(no, false) }
                     { self.button("Cancel", |field| field.show(Form::default())) }
                 </div>
             </div>
@@ -252,4 +269,28 @@ impl NameField {
         let onclick = callback(self.clone(), move |field, _| on_click(field));
         html! { <button type="button" class="button" {onclick}>{ label.to_string() }</button> }
     }
+}
+
+fn question_text(question: &SignInQuestion, current_name: &str) -> String {
+    match question {
+        SignInQuestion::SameStudent { name, other } => {
+            format!("This browser has work under the name “{other}”. Is that you, {name}?")
+        }
+        SignInQuestion::UnnamedWork { name } => {
+            format!("This browser has work that was done without a name. Is it yours, {name}?")
+        }
+        SignInQuestion::NamedWork { name, has_record: true } => format!(
+            "“{name}” already has work in this browser. Is the work of “{current_name}” yours \
+             too? If so, the two will be combined."
+        ),
+        SignInQuestion::NamedWork { name, has_record: false } => {
+            format!("The work here was done under the name “{current_name}”. Is it yours, {name}?")
+        }
+    }
+}
+
+fn has_set_under_other_name(record: &Record, name: &str) -> bool {
+    let submissions = submissions(record);
+    let mut sets = submissions.iter().filter_map(as_practice_submission);
+    sets.any(|set| set.was_started_under_other_name(name))
 }

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{
-    AssignedSet, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Record, Slug,
-    pass_mark_message,
+    AssignedSet, Challenge, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Record,
+    Slug, pass_mark_message,
 };
 use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Kind, Kinds};
@@ -13,8 +13,10 @@ use yew::{Callback, Html, html};
 use crate::features::course::homework::student::work::{SetAttempt, best_attempt, graded_attempts};
 use crate::model::guide::request::GuideRequest;
 
-/// The status of a task that was solved according to a progress file from before those had solutions.
-const NO_SOLUTION: &str = "Solved in another browser. To hand it in from this one, solve it again.";
+/// The status of a task that was solved in an earlier wording, or according to a progress file from
+/// before those had solutions.
+const NO_SOLUTION: &str =
+    "Solved in another browser or an earlier version. To hand it in, solve it again.";
 
 /// What a button in a part's row does.
 #[derive(Clone)]
@@ -83,8 +85,8 @@ impl PartRow {
         let heading = file.heading().clone();
         let (kind, status) = match &file {
             CourseFile::Lesson(lesson) => (PartKind::Lesson, lesson_status(lesson, record)),
-            CourseFile::Challenge(_) => {
-                (PartKind::Challenge, challenge_status(&heading.id, record))
+            CourseFile::Challenge(challenge) => {
+                (PartKind::Challenge, challenge_status(challenge, record))
             }
         };
 
@@ -256,9 +258,10 @@ fn lesson_status(lesson: &Lesson, record: &Record) -> Status {
     }
 }
 
-fn challenge_status(id: &Slug, record: &Record) -> Status {
+fn challenge_status(challenge: &Challenge, record: &Record) -> Status {
+    let id = challenge.id();
     let Some(best) = record.progress.challenges.get(id) else { return Status::NotStarted };
-    if !record.has_submission(id) {
+    if record.submission(id).is_none_or(|submission| submission.check_text(challenge).is_err()) {
         return Status::Started(NO_SOLUTION.to_string());
     }
 
@@ -267,17 +270,20 @@ fn challenge_status(id: &Slug, record: &Record) -> Status {
     Status::Done(format!("Solved in {actions}{hints}"))
 }
 
+/// Describes the program that will be handed in, which may not be the one in the editor.
 fn exercise_status(id: &Slug, record: &Record) -> Status {
     // Passed exercises are recorded among the solved challenges.
-    let is_passed = record.progress.challenges.contains_key(id);
-    if is_passed && record.has_submission(id) {
-        Status::Done("Passed".to_string())
-    } else if is_passed {
-        Status::Started(NO_SOLUTION.to_string())
-    } else if record.progress.worked.contains_key(id) || record.has_submission(id) {
-        Status::Started("Not passed yet".to_string())
-    } else {
-        Status::NotStarted
+    let has_ever_passed = record.progress.challenges.contains_key(id);
+    let started = |text: &str| Status::Started(text.to_string());
+
+    match record.submission(id).and_then(|submission| submission.trial()) {
+        Some(program) if record.has_passed(&program) => Status::Done("Passed".to_string()),
+        Some(_) if has_ever_passed => {
+            started("The program that you'd hand in may not pass. Run the tests again.")
+        }
+        None if has_ever_passed => started(NO_SOLUTION),
+        None if !record.progress.worked.contains_key(id) => Status::NotStarted,
+        Some(_) | None => started("Not passed yet"),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The dialog that saves, loads, and deletes the student's record.
 
-use kvorum_course::{Progress, Record, Records};
+use kvorum_course::{Progress, Record, Records, SignIn};
 use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
@@ -10,8 +10,8 @@ use crate::features::course::homework::form::file_name;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::use_name_field;
 use crate::model::Event;
+use crate::model::run::saving::StorageEvent;
 use crate::model::startup::StorageKey;
-use crate::ui::session::Session;
 use crate::ui::student;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, toggle};
@@ -19,6 +19,9 @@ use crate::ui::widgets::fields::text_file_button;
 
 /// Browsers store about five million characters, so no record is larger than this.
 const MAX_FILE_BYTES: usize = 16_000_000;
+
+const INVALID_FILE: &str = "This file isn't a progress file, is damaged, or comes from another \
+    version of Kvorum. Your progress hasn't changed.";
 
 /// Lets students save their record as a file, merge such a file into it, or start over.
 #[component]
@@ -34,19 +37,37 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
         download(&file, record.to_text());
         status.set(saved_status(format!("Saved as {file}.")));
     });
-    let on_file = callback(captured.clone(), |(session, status), text: Result<String, String>| {
-        status.set(text.map_or_else(|message| message, |text| load_file(session, &text)));
-    });
+    let on_file = callback(
+        (name_field.clone(), status.setter()),
+        |(name_field, status), text: Result<String, String>| match text
+            .and_then(|text| Record::parse(&text).ok_or_else(|| INVALID_FILE.into()))
+        {
+            Ok(file) => {
+                status.set(String::new());
+                name_field.sign_in(SignIn::load_file(file));
+            }
+            Err(message) => status.set(message),
+        },
+    );
     let on_delete =
         callback((captured, is_confirming.setter()), |((session, status), is_confirming), _| {
-            student::with_records(session, Records::delete);
-            student::send_change_of_student(session);
+            let previous = student::record(session);
+            let runs = student::with_records(session, Records::delete);
+            // Closing the student's tasks saves their run once more, so that has to come first.
+            student::send_change_of_student(session, previous);
+            session.send(StorageEvent::Delete(runs));
             session.send(Event::Store(StorageKey::Name, String::new()));
             is_confirming.set(false);
             status.set("Your progress has been reset.".to_string());
         });
 
     let summary = progress_summary(&props.record.progress);
+    let status = if status.is_empty() && name_field.has_loaded_file() {
+        format!("Progress loaded. {summary}")
+    } else {
+        status.to_string()
+    };
+
     html! {
         <Dialog
             class="dialog small homework"
@@ -86,8 +107,8 @@ fn delete_confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseE
     html! {
         <div class="message-box stack" data-tone="fault" role="group" aria-label="Start over?">
             <p>
-                { "Delete your name, progress, solutions, exercise programs, and practice results? \
-                   This can't be undone. Other students keep their work." }
+                { "Delete your name, progress, solutions, exercise programs, and practice results, \
+                   along with the saved runs of your challenges and exercises? This can't be undone. Other students keep their work." }
             </p>
             <div class="row">
                 <button type="button" class="button" onclick={on_delete}>
@@ -97,22 +118,6 @@ fn delete_confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseE
             </div>
         </div>
     }
-}
-
-/// Adds a progress file to the record of its student, and returns a status message.
-fn load_file(session: &Session, text: &str) -> String {
-    let Some(file) = Record::parse(text) else {
-        return "This file isn't a progress file, is damaged, or comes from another version of \
-            Kvorum. Your progress hasn't changed."
-            .to_string();
-    };
-
-    if student::with_records(session, |records| records.load(&file)) {
-        student::send_change_of_student(session);
-    } else {
-        student::send_record(session);
-    }
-    format!("Progress loaded. {}", progress_summary(&student::record(session).progress))
 }
 
 fn progress_summary(progress: &Progress) -> String {

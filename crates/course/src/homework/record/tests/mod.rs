@@ -1,15 +1,18 @@
+mod migration;
+mod sign_in;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvorum_practice::{Kind, Problem};
 use kvorum_sim::program::Source;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     AssignedSet, Challenge, EXERCISES, Entry, ExerciseProgram, Help, PracticeSubmission, Record,
-    RecordStorage, RecordUpdate, Records, Slug, SolutionPoint, StorageProblem, SubmissionGrader,
-    Submissions, SubmittedWork, try_solution,
+    RecordStorage, RecordUpdate, Records, SignIn, Slug, SolutionPoint, StorageProblem,
+    SubmissionGrader, Submissions, SubmittedWork, try_solution,
 };
 
 const QUIET_ELECTION: &str = "quiet-election";
@@ -71,10 +74,6 @@ impl Browser {
     }
 }
 
-fn from_version_0_8() -> Browser {
-    Browser::recorded(include_str!("../../../../../tests/recorded/0.8.0/browser-storage.json"))
-}
-
 fn slug(id: &str) -> Slug {
     Slug::new(id).unwrap()
 }
@@ -98,6 +97,11 @@ fn hints(tab: &mut Records) -> Vec<usize> {
 
 fn names_of_others(tab: &mut Records) -> Vec<String> {
     tab.others().into_iter().map(|(_, name)| name).collect()
+}
+
+/// Loads a progress file that raises no question, and returns whether the student changed.
+fn load(tab: &mut Records, file: &Record) -> bool {
+    tab.sign_in(&SignIn::load_file(file.clone())).unwrap()
 }
 
 fn program(text: &str) -> ExerciseProgram {
@@ -166,8 +170,8 @@ fn a_progress_file_moves_the_whole_record_even_if_it_is_loaded_twice() {
     let file = Record::parse(&original.to_text()).unwrap();
     let mut other_browser = Browser::default().tab_of("Ben Li");
 
-    assert!(other_browser.load(&file));
-    assert!(!other_browser.load(&file));
+    assert!(load(&mut other_browser, &file));
+    assert!(!load(&mut other_browser, &file));
 
     assert_eq!(other_browser.current(), original);
     other_browser.change_student("Ben Li");
@@ -181,7 +185,7 @@ fn loading_a_file_keeps_both_programs_and_submits_the_one_that_passed() {
     file.submit_program(&program("// broken"));
     let mut tab = busy_student(&Browser::default());
 
-    tab.load(&file);
+    load(&mut tab, &file);
 
     let record = tab.current();
     assert_eq!(record.program(&EXERCISES[0]), Some("// broken"));
@@ -190,11 +194,55 @@ fn loading_a_file_keeps_both_programs_and_submits_the_one_that_passed() {
 }
 
 #[test]
+fn only_a_program_that_has_passed_replaces_one_that_has() {
+    let mut record = Record::default();
+    let mut hand_in = |text: &str, passes: bool| {
+        if passes {
+            record.pass_exercise(&program(text));
+        }
+        record.submit_program(&program(text));
+        record.answers()[0].trial().unwrap().source.text().to_string()
+    };
+
+    assert_eq!(hand_in("// first try", false), "// first try");
+    assert_eq!(hand_in("// second try", false), "// second try");
+    assert_eq!(hand_in("// works", true), "// works");
+    assert_eq!(hand_in("// broken", false), "// works");
+    assert_eq!(hand_in("// shorter", true), "// shorter");
+    assert_eq!(hand_in("// works", false), "// works");
+}
+
+#[test]
+fn a_solution_to_a_teachers_challenge_with_a_program_is_handed_in() {
+    let (mut answer, solved) = solution(0);
+    let text = Entry::named(QUIET_ELECTION).unwrap().text;
+    let (head, rest) = text.split_once("\ncluster ").unwrap();
+    let text = format!("{head}\ncluster {}", rest.replacen('\n', "\nprogram example paxos\n", 1));
+    let crate::Work::Run(run) = &mut answer.work else { panic!("not a challenge") };
+    run.digest = Challenge::parse(&text).unwrap().digest();
+    run.custom_challenge = Some(text);
+    let mut record = Record::default();
+
+    record.apply(RecordUpdate::SolvedChallenge(Box::new(answer), solved));
+
+    assert_eq!(record.answers().len(), 1);
+}
+
+#[test]
+fn a_program_is_handed_in_with_its_simulation_version() {
+    let link = SubmittedWork::for_exercise(&program("// Ada's")).to_fragment();
+
+    let text = kvorum_playground::formats::packed::unpack(crate::ANSWER_MARK, "1", &link).unwrap();
+
+    assert!(text.contains("\nbehavior "), "{text}");
+}
+
+#[test]
 fn an_older_progress_file_is_added_to_the_current_student() {
     let text = r#"{"kvorum_progress":1,"lessons":{"a":{"step":3,"done":true}},"challenges":{}}"#;
     let mut tab = Browser::default().tab_of("Ada");
 
-    assert!(!tab.load(&Record::parse(text).unwrap()));
+    assert!(!load(&mut tab, &Record::parse(text).unwrap()));
 
     assert_eq!(tab.current().name(), "Ada");
     assert!(tab.current().progress.lessons[&slug("a")].done);
@@ -210,24 +258,6 @@ fn a_truncated_or_corrupt_record_is_rejected() {
     assert_eq!(Record::parse(&text.replacen(":1,", ":2,", 1)), None, "an unknown version");
     assert_eq!(Record::parse(&text.replace("one-copy", "A b")), None, "an invalid ID");
     assert_eq!(Record::parse(&text.replace("Okafor", &"o".repeat(300))), None, "a long name");
-}
-
-#[test]
-fn only_a_typo_can_be_corrected_without_a_question() {
-    for (old, new, asks) in [
-        ("Ann Lii", "Ann Li", false),
-        ("Jose Garcia", "García, José", false),
-        ("Ada Okafro", "Ada Okafor", false),
-        ("Ann Li", "Ann Lu", true),
-        ("Ann Li", "Ben Li", true),
-        ("Student A", "Student B", true),
-        ("s1234", "s1235", true),
-        ("Ada", "Ada Okafor", true),
-    ] {
-        let mut tab = Browser::default().tab_of(old);
-
-        assert_eq!(tab.could_be_other_student(new), asks, "{old} to {new}");
-    }
 }
 
 #[test]
@@ -260,7 +290,7 @@ fn taking_a_classmates_work_never_destroys_it() {
 fn work_without_a_name_moves_only_to_a_student_who_claims_it() {
     let mut tab = Browser::default().new_tab();
     solve(&mut tab, 1);
-    assert!(tab.could_be_other_student("Ben"));
+    assert!(tab.sign_in(&SignIn::set_name("Ben")).is_err());
 
     tab.change_student("Ben");
     assert!(hints(&mut tab).is_empty());
@@ -335,88 +365,14 @@ fn an_unreadable_record_is_reported_and_backed_up() {
 }
 
 #[test]
-fn the_storage_of_version_0_8_becomes_its_students_record() {
-    let mut tab = from_version_0_8().new_tab();
-    let record = tab.current();
+fn a_run_for_a_task_is_hidden_from_other_students_and_deleted_with_its_record() {
+    let browser = Browser::default();
+    let mut ada = browser.tab_of("Ada");
+    ada.change(|record| record.apply(RecordUpdate::WorkedOnRun("solved".into())));
+    let mut ben = browser.tab_of("Ben");
 
-    assert_eq!((record.name(), tab.take_problem()), ("Zoë Åkesson", None));
-    assert_eq!(record.help(&slug(QUIET_ELECTION)), Help { hints: 1, has_watched: false });
-    assert!(record.help(&slug("two-believe")).has_watched);
-    assert_eq!(record.progress.solved_and_built(), (1, 0));
-    assert_eq!(record.progress.worked[&EXERCISES[0].slug()], 35);
-    assert_eq!(record.help(&EXERCISES[0].slug()).hints, 1);
-    assert!(record.program(&EXERCISES[0]).unwrap().contains("Zoë's first try"));
-    assert!(record.other_versions(&EXERCISES[0]).is_empty());
-
-    let handed_in = include_str!("../../../../../tests/recorded/0.8.0/answers-zoe.txt");
-    let unsigned =
-        |link| SubmittedWork { name: String::new(), ..SubmittedWork::parse(link).unwrap() };
-    assert_eq!(record.answers(), handed_in.lines().rev().map(unsigned).collect::<Vec<_>>());
-}
-
-#[test]
-fn the_storage_of_version_0_6_keeps_its_name_responses_and_results() {
-    let state = include_str!("../../../../../tests/recorded/0.6.0/browser-storage.json");
-    let record = Browser::recorded(state).new_tab().current();
-
-    let attempt = record.answers().iter().find_map(PracticeSubmission::from_answer).unwrap();
-    assert_eq!(record.name(), "Zoë Núñez");
-    assert_eq!(record.attempts(&attempt.unwrap().set)[0].response_count(), 4);
-    assert_eq!(record.practice_results().summary(Kind::Vote), "3 of 4 problems solved");
-}
-
-#[test]
-fn migrating_a_shared_browser_gives_each_student_their_own_results() {
-    // Ben entered his name after Zoë, and hasn't solved anything.
-    let browser = from_version_0_8();
-    let mut solutions: Value =
-        serde_json::from_str(&browser.get("kvorum-solutions").unwrap()).unwrap();
-    solutions["student"] = json!("Ben Li");
-    browser.set("kvorum-solutions", &solutions.to_string());
-
-    let mut tab = browser.new_tab();
-    assert_eq!(tab.current().name(), "Ben Li");
-    assert!(tab.current().answers().is_empty() && tab.current().progress.challenges.is_empty());
-
-    tab.change_student("Zoë Åkesson");
-    assert_eq!(tab.current().answers().len(), 2);
-    assert_eq!(tab.current().progress.solved_and_built(), (1, 0));
-    assert!(tab.current().program(&EXERCISES[0]).unwrap().contains("Zoë's first try"));
-}
-
-#[test]
-fn work_done_later_in_an_older_handout_is_migrated_too() {
-    let browser = from_version_0_8();
-    browser.new_tab().change(|record| record.save_program(&EXERCISES[0], "// newer"));
-    browser.new_tab().set_name("Zoë Åkeson");
-
-    browser.set("kvorum-build-backup", "2\n// in the old handout");
-
-    let mut tab = browser.new_tab();
-    assert_eq!(tab.current().program(&EXERCISES[0]), Some("// newer"));
-    assert_eq!(tab.current().program(&EXERCISES[1]), Some("// in the old handout"));
-    assert_eq!((tab.current().name(), tab.others().len()), ("Zoë Åkeson", 0));
-}
-
-#[test]
-fn deleted_work_is_not_migrated_again() {
-    let browser = from_version_0_8();
-    browser.new_tab().delete();
-
-    browser.set("kvorum-build-backup", "0\n// in the old handout");
-
-    let mut tab = browser.tab_of("Zoë Åkesson");
-    assert!(tab.current().answers().is_empty());
-}
-
-#[test]
-fn a_migration_without_room_is_repeated_on_the_next_visit() {
-    let browser = from_version_0_8();
-    browser.is_full.set(true);
-    assert_eq!(browser.new_tab().current().answers().len(), 2);
-
-    browser.is_full.set(false);
-    browser.new_tab().current();
-
-    assert_eq!(browser.new_tab().current().answers().len(), 2);
+    assert!(ada.may_see_run("solved") && !ben.may_see_run("solved"));
+    assert!(ben.may_see_run("free"));
+    assert_eq!(ben.delete(), [""; 0]);
+    assert_eq!(ada.delete(), ["solved"]);
 }
