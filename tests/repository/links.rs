@@ -70,6 +70,21 @@ fn every_relative_link_points_to_an_existing_file_and_heading() {
 }
 
 #[test]
+fn the_answers_in_search_name_existing_pages_and_headings() {
+    let answers = read("content/usage.txt");
+    let targets: Vec<_> = answers.split('`').filter(|code| code.starts_with("docs/")).collect();
+    assert!(!targets.is_empty());
+
+    for target in targets {
+        let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
+        assert!(
+            path(file).exists() && (anchor.is_empty() || anchors(file).contains(anchor)),
+            "Fix the reference to {target} in content/usage.txt."
+        );
+    }
+}
+
+#[test]
 fn the_index_links_to_every_document() {
     let index = "docs/README.md";
     let linked = link_targets(index);

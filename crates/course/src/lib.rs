@@ -73,7 +73,7 @@
 //! - An [`Incident`] recreates a publicly reported failure.
 //! - A [`ThumbnailScene`] identifies the moment to show in the thumbnail for a lesson or other
 //!   item.
-//! - [`CourseSearch`] searches the course material for the answer to a student's question.
+//! - [`CourseSearch`] searches the course material for the answer to a question.
 
 mod attempt;
 mod catalog;
@@ -145,7 +145,7 @@ pub use crate::grading::submissions::{
 };
 pub use crate::grading::tasks::{Task, assigned_tasks, task_title};
 pub use crate::help_search::faq::CommonQuestion;
-pub use crate::help_search::{CourseSearch, Passage};
+pub use crate::help_search::{CourseSearch, Passage, SearchResults};
 pub use crate::homework::effort::Effort;
 pub use crate::homework::practice::{AssignedSet, PracticeSubmission};
 pub use crate::homework::record::sign_in::{SignIn, SignInQuestion};

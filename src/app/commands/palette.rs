@@ -17,7 +17,7 @@ use yew::{
 };
 
 use crate::app::commands::list::{Command, CommandAction};
-use crate::app::commands::search::search;
+use crate::app::commands::search::{Results, search};
 use crate::app::commands::type_ahead::{self, FIELD_LABEL, FIELD_PLACEHOLDER};
 use crate::browser::dom;
 use crate::model::keys::KEYS;
@@ -26,6 +26,9 @@ use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::text::marked_text::{formatted_text, problem_text};
+
+const WEAK_RESULTS: &str =
+    "Kvorum has no good answer to that. These results only share some of your words.";
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
@@ -82,9 +85,9 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     use_effect_with(field.clone(), move_caret_to_end);
 
     let PaletteState { text, selected, error } = palette.get();
-    let (rows, error) = match find_rows(props, &text) {
-        Ok(rows) => (rows, error),
-        Err(search_error) => (Vec::new(), Some(search_error)),
+    let (Results { rows, are_weak }, error) = match find_rows(props, &text) {
+        Ok(results) => (results, error),
+        Err(search_error) => (Results::default(), Some(search_error)),
     };
     let selected = selected.min(rows.len().saturating_sub(1));
     use_effect_with((selected, text.clone()), |(selected, _)| scroll_row_into_view(*selected));
@@ -131,6 +134,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                 <p class="problem" id="command-problem" role="alert">
                     { problem_text(error.as_deref()) }
                 </p>
+                if are_weak { <p class="quiet" role="status">{ WEAK_RESULTS }</p> }
                 <ul id="command-list" class="command-list" role="listbox" aria-label="Results">
                     { for items }
                 </ul>
@@ -239,7 +243,7 @@ fn execute_callback(session: Session, palette: PaletteHandle, field: NodeRef) ->
 fn arrow_key_handler(props: Props, palette: PaletteHandle) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
         let state = palette.get();
-        let rows = find_rows(&props, &state.text).unwrap_or_default();
+        let rows = find_rows(&props, &state.text).unwrap_or_default().rows;
         let last = rows.len().saturating_sub(1);
         let current = state.selected.min(last);
 
@@ -267,7 +271,7 @@ fn submit_handler(
 
         // Search again, because the rendered rows may lag behind what the user has typed.
         let state = palette.get();
-        let mut rows = find_rows(&props, &state.text).unwrap_or_default();
+        let mut rows = find_rows(&props, &state.text).unwrap_or_default().rows;
         if rows.is_empty() {
             return;
         }
@@ -289,6 +293,6 @@ fn scroll_row_into_view(index: usize) {
 }
 
 /// Returns the rows that match `text`, or a message that explains why there are none.
-fn find_rows(props: &Props, text: &str) -> Result<Vec<Command>, String> {
+fn find_rows(props: &Props, text: &str) -> Result<Results, String> {
     search(&props.session.state(), &props.nodes, &props.keys.keymap(), text)
 }

@@ -1,5 +1,5 @@
 //! Finds the palette's results for what the user has typed: commands, script lines, and answers to
-//! questions about Raft.
+//! questions about Raft or Kvorum.
 
 use std::rc::Rc;
 use std::sync::OnceLock;
@@ -9,7 +9,7 @@ use kvorum_playground::Problem;
 use kvorum_playground::view::NodeView;
 use kvorum_render::format::glossary::{GLOSSARY, entry_of};
 use kvorum_render::format::sentences::{nodes_in, sentence};
-use kvorum_script::GRAMMAR;
+use kvorum_script::{GRAMMAR, Mistake};
 
 use crate::app::commands::how_to::commands_for_question;
 use crate::app::commands::list::{
@@ -27,16 +27,29 @@ const MAX_COMMANDS_BEFORE_ANSWER: usize = 2;
 /// Text with this many words can count as a question even without a question mark.
 const MIN_QUESTION_WORDS: usize = 4;
 
-/// The questions that the palette suggests before the user has typed anything. Each one is taken
-/// word for word from `content/questions.txt`, so that it finds its answer.
+/// The questions that the palette suggests before the user has typed anything. Each one is a common
+/// question, word for word, so that it finds its answer.
 const EXAMPLE_QUESTIONS: [&str; 3] = [
     "How is a leader elected?",
     "Can there be two leaders at once?",
     "Why does a cluster have an odd number of nodes?",
 ];
 
-const NOT_FOUND: &str = "No results found. Try a question about Raft, such as “Why does Raft need \
-    a majority?”, or a command such as `set city Rome`.";
+/// No script line has these words, except as a key or a value.
+const ENGLISH_WORDS: [&str; 20] = [
+    "the", "my", "me", "i", "it", "this", "is", "are", "do", "does", "did", "can", "how", "what",
+    "to", "of", "for", "with", "in", "up",
+];
+
+const NOT_FOUND: &str = "Kvorum has no answer to that. Try other words, a question such as “How do \
+    I delete a key?”, or a command such as `set city Rome`.";
+
+#[derive(Debug, Default)]
+pub(crate) struct Results {
+    pub(crate) rows: Vec<Command>,
+    /// Whether the rows merely share some words with the question.
+    pub(crate) are_weak: bool,
+}
 
 /// Returns the palette's rows for the typed text, or a message that explains why there are none.
 pub(crate) fn search(
@@ -44,46 +57,45 @@ pub(crate) fn search(
     nodes: &[Rc<NodeView>],
     keymap: &Keymap,
     text: &str,
-) -> Result<Vec<Command>, String> {
+) -> Result<Results, String> {
     let mut rows = matching_commands(available_commands(state, nodes, keymap), text);
-
-    if let Some(first_word) = text.split_whitespace().next() {
-        let mut answers = answer_rows(text);
-        if rows.is_empty() {
-            let available = available_commands(state, nodes, keymap);
-            rows = commands_for_question(available, text, !answers.is_empty());
-        }
-        rows.extend(completion_rows(text, state.shown().completions(text)));
-
-        match state.playground.mistake_in(text) {
-            // The text is a valid script line. Only a single word could also be a search term.
-            None => {
-                rows.insert(0, run_line_row(text));
-                if text.trim() != first_word {
-                    answers.clear();
-                }
-            }
-            // Report the syntax error if the user was evidently trying to type a script line.
-            Some(Problem::Mistake(mistake))
-                if rows.is_empty() && is_meant_as_script(text, &answers) =>
-            {
-                let starts_with_command =
-                    state.shown().completions(first_word).iter().any(|word| word == first_word);
-                let has_correction = mistake.meant.is_some();
-                if starts_with_command || has_correction {
-                    return Err(sentence(&Problem::Mistake(mistake).to_string()));
-                }
-            }
-            Some(_) => {}
-        }
-
-        add_answers(&mut rows, answers);
-    } else {
+    if text.trim().is_empty() {
         rows.splice(0..0, EXAMPLE_QUESTIONS.map(example_row));
+        rows.truncate(MAX_ROWS);
+        return Ok(Results { rows, are_weak: false });
     }
 
+    let found = course_search().find(text);
+    let mut answers: Vec<_> = found.passages.into_iter().map(answer_row).collect();
+    if rows.is_empty() {
+        let available = available_commands(state, nodes, keymap);
+        rows = commands_for_question(available, text, !answers.is_empty());
+    }
+    rows.extend(completion_rows(text, state.shown().completions(text)));
+
+    match state.playground.mistake_in(text) {
+        // The text is a valid script line, but a short one such as "get started" or "delete
+        // key" may also be a search.
+        None => {
+            rows.insert(0, run_line_row(text));
+            if !may_be_search(text, found.has_good_match) {
+                answers.clear();
+            }
+        }
+        Some(Problem::Mistake(mistake))
+            if rows.is_empty()
+                && is_meant_as_script(text, &answers)
+                && is_almost_valid(state, text, &mistake) =>
+        {
+            return Err(sentence(&Problem::Mistake(mistake).to_string()));
+        }
+        Some(_) => {}
+    }
+
+    let are_weak = rows.is_empty() && !found.has_good_match;
+    add_answers(&mut rows, answers);
     rows.truncate(MAX_ROWS);
-    if rows.is_empty() { Err(NOT_FOUND.into()) } else { Ok(rows) }
+    if rows.is_empty() { Err(NOT_FOUND.into()) } else { Ok(Results { rows, are_weak }) }
 }
 
 /// Creates a row that types `question` into the palette.
@@ -102,10 +114,39 @@ fn add_answers(rows: &mut Vec<Command>, mut answers: Vec<Command>) {
     rows.extend(answers);
 }
 
+/// Whether a valid script line could also be meant as a search.
+fn may_be_search(line: &str, has_good_match: bool) -> bool {
+    match line.split_whitespace().count() {
+        1 => true,
+        2 => has_good_match && !ends_with_script_argument(line),
+        _ => false,
+    }
+}
+
 /// Guesses whether text that doesn't parse is a mistyped script line rather than a question. The
 /// first word isn't enough to tell, because "why" is a command and "odd" is almost `add`.
 fn is_meant_as_script(text: &str, answers: &[Command]) -> bool {
-    ends_with_script_argument(text) || (answers.is_empty() && !reads_like_question(text))
+    let has_word = |words: &[&str]| {
+        text.split_whitespace().any(|word| words.contains(&word.to_lowercase().as_str()))
+    };
+    if has_word(&ENGLISH_WORDS) {
+        return false;
+    }
+    if ends_with_script_argument(text) {
+        return true;
+    }
+
+    // "a" is a likely name for a key, so it only counts if nothing else suggests a script.
+    answers.is_empty() && !has_word(&["a", "an"]) && !reads_like_question(text)
+}
+
+/// Whether a syntax error would help. It isn't enough that the first word resembles a command,
+/// because "export" is close to `expire`.
+fn is_almost_valid(state: &AppState, text: &str, mistake: &Mistake) -> bool {
+    let correction = mistake.meant.as_deref();
+    let has_valid_correction =
+        correction.is_some_and(|line| state.playground.mistake_in(line).is_none());
+    has_valid_correction || (starts_with_command(text) && !nodes_in(text).is_empty())
 }
 
 /// Whether the last word looks like a script argument: a node, a duration, or a percentage.
@@ -124,16 +165,17 @@ fn reads_like_question(text: &str) -> bool {
         return true;
     }
 
-    let words: Vec<&str> = text.split_whitespace().collect();
-    if words.len() < MIN_QUESTION_WORDS {
+    if text.split_whitespace().count() < MIN_QUESTION_WORDS {
         return false;
     }
 
+    !starts_with_command(text) && nodes_in(text).is_empty()
+}
+
+fn starts_with_command(text: &str) -> bool {
+    let first_word = text.split_whitespace().next().unwrap_or_default();
     // `why` is a script command, but it's also how many questions begin.
-    let first_word = words[0];
-    let starts_with_command =
-        first_word != "why" && GRAMMAR.iter().any(|form| form.name() == first_word);
-    !starts_with_command && nodes_in(text).is_empty()
+    first_word != "why" && GRAMMAR.iter().any(|form| form.name() == first_word)
 }
 
 /// Lists the commands that the user can run in the app's current state.
@@ -168,15 +210,13 @@ fn works_on_observed_cluster(state: &AppState, action: &CommandAction) -> bool {
     }
 }
 
-/// Searches the course and the glossary for passages that answer `question`, best match first.
-fn answer_rows(question: &str) -> Vec<Command> {
+/// Returns the index of the course and the glossary, which is built on first use.
+fn course_search() -> &'static CourseSearch {
     static INDEX: OnceLock<CourseSearch> = OnceLock::new();
-    let index = INDEX.get_or_init(|| {
+    INDEX.get_or_init(|| {
         let glossary: Vec<_> = GLOSSARY.iter().map(|entry| (entry.word, entry.line)).collect();
         CourseSearch::new(&glossary)
-    });
-
-    index.find(question).into_iter().map(answer_row).collect()
+    })
 }
 
 /// Creates the row for a passage. Choosing the row opens the lesson step that demonstrates the

@@ -11,7 +11,7 @@ use yew::{Callback, Html, html};
 use crate::ui::widgets::events::field_value;
 
 pub(super) const FIELD_LABEL: &str = "Question or command";
-pub(super) const FIELD_PLACEHOLDER: &str = "Ask about Raft or type a command";
+pub(super) const FIELD_PLACEHOLDER: &str = "Ask a question or type a command";
 
 struct TypedText {
     /// Identifies the dialog's opening, so that text from a canceled search doesn't come back.

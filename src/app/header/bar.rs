@@ -84,7 +84,7 @@ fn buttons(props: &Props) -> Html {
                 class="button text search-button"
                 aria-label="Search"
                 aria-haspopup="dialog"
-                title="Ask about Raft, or find a command (: or Ctrl+K)"
+                title="Ask a question, or find a command (: or Ctrl+K)"
                 onclick={session.on_click(Shortcut::Commands)}
             >
                 { icons::icon(icons::SEARCH) }

@@ -6,7 +6,7 @@ use expect_test::expect;
 use kvorum_course::{CommonQuestion, Entry, Lesson};
 
 use crate::app::commands::list::{Command, CommandAction};
-use crate::app::commands::search::search;
+use crate::app::commands::search::{Results, search};
 use crate::model::keys::keymap::Keymap;
 use crate::model::startup::StartupContext;
 use crate::model::{AppState, Event};
@@ -20,6 +20,10 @@ fn started_app() -> AppState {
 
 /// Returns the rows for `query`, or the message that the palette shows instead.
 fn search_palette(query: &str) -> Result<Vec<Command>, String> {
+    palette_results(query).map(|results| results.rows)
+}
+
+fn palette_results(query: &str) -> Result<Results, String> {
     let state = started_app();
     let nodes: Vec<_> = state.shown().view().nodes.into_iter().map(Rc::new).collect();
     search(&state, &nodes, &Keymap::default(), query)
@@ -136,7 +140,7 @@ fn a_misspelled_console_line_gets_a_suggestion() {
 
 fn assert_finds_nothing(query: &str) {
     let message = search_palette(query).expect_err(query);
-    expect!["No results found. Try a question about Raft, such as “Why does Raft need a majority?”, or a command such as `set city Rome`."].assert_eq(&message);
+    expect!["Kvorum has no answer to that. Try other words, a question such as “How do I delete a key?”, or a command such as `set city Rome`."].assert_eq(&message);
 }
 
 #[test]
@@ -253,4 +257,49 @@ fn the_first_result_fits_most_of_the_held_out_store_questions() {
     let miss_count = first_result_misses(include_str!("questions/store_held_out.txt")).len();
 
     assert!(miss_count <= 5, "{miss_count} misses");
+}
+
+/// A model wrote and labelled these questions, and many of them are wordings in the index.
+#[test]
+fn the_first_result_fits_most_of_the_usage_questions_that_the_search_was_tuned_on() {
+    let misses = first_result_misses(include_str!("questions/usage_tuning.txt"));
+
+    assert!(misses.len() <= 1, "{} misses: {misses:#?}", misses.len());
+}
+
+#[test]
+fn results_that_only_share_words_with_the_question_are_marked_as_weak() {
+    for query in ["how do I rename a key", "how do I encrypt the data folder?", "memory card"] {
+        assert!(palette_results(query).unwrap().are_weak, "{query}");
+    }
+    for query in ["How do I delete a key?", "split brain", "crash n2", "set city Rome"] {
+        assert!(!palette_results(query).unwrap().are_weak, "{query}");
+    }
+}
+
+#[test]
+fn a_short_search_that_is_also_a_console_line_still_gets_its_answer() {
+    assert_eq!(top_labels("delete key", 2), "delete key\nHow do I delete a key?\n");
+}
+
+#[test]
+fn a_command_with_a_node_and_a_wrong_argument_gets_a_syntax_error() {
+    assert!(search_palette("kill n2 zork").unwrap_err().contains("found `zork`"));
+}
+
+#[test]
+fn plain_english_never_gets_a_syntax_error() {
+    for query in [
+        "export my zebras",
+        "export zebras",
+        "delete a zebra",
+        "set up the zebra",
+        "why did it elect n2",
+        "what happens if I kill n2",
+        "wait for the leader for 5s",
+    ] {
+        if let Err(message) = search_palette(query) {
+            assert!(!message.contains("column"), "{query}: {message}");
+        }
+    }
 }

@@ -1,6 +1,7 @@
-//! Reads the questions that learners often ask from `content/questions.txt`.
+//! Reads the questions that people often ask about Raft and about using Kvorum.
 
-const QUESTIONS: &str = include_str!("../../../../content/questions.txt");
+const RAFT_QUESTIONS: &str = include_str!("../../../../content/questions.txt");
+const USAGE_QUESTIONS: &str = include_str!("../../../../content/usage.txt");
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommonQuestion {
@@ -15,7 +16,8 @@ pub struct CommonQuestion {
 impl CommonQuestion {
     /// Parses the built-in questions, which are separated by blank lines and section headings.
     pub fn all() -> Vec<Self> {
-        let lines: Vec<&str> = QUESTIONS.lines().collect();
+        let lines: Vec<&str> =
+            RAFT_QUESTIONS.lines().chain([""]).chain(USAGE_QUESTIONS.lines()).collect();
         lines
             .split(|line| line.is_empty())
             .filter(|paragraph| !matches!(paragraph, [heading] if heading.starts_with("# ")))

@@ -11,9 +11,10 @@
 //!
 //! Scores are only good for ranking, since even a question about baking has a best match. A
 //! document's relevance depends instead on how much of the query it covers. The thresholds for that
-//! were tuned on the questions in this crate's `src/tests/help_search/`. The weights for ranking were
-//! tuned on the app's `src/tests/markup/questions/tuning.txt`, and by searching for the wordings in
-//! `content/questions.txt` while leaving them out of the index.
+//! were tuned on the questions in this crate's `src/tests/help_search/`. A relevant document that
+//! misses the stricter thresholds for a good match is still shown, with a note. The weights for
+//! ranking were tuned on the app's `src/tests/markup/questions/tuning.txt`, and by searching for the
+//! wordings in `content/questions.txt` while leaving them out of the index.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,6 +64,26 @@ const MIN_COVERAGE: f32 = 0.65;
 /// A long question rarely shares many words with a document by accident, so a document is also
 /// relevant if its coverage times the number of shared words reaches this value.
 const MIN_EVIDENCE: f32 = 1.2;
+
+/// The stricter values of the two constants above for a good match.
+const MIN_GOOD_COVERAGE: f32 = 0.7;
+const MIN_GOOD_EVIDENCE: f32 = 1.8;
+
+/// The fraction of its weight that a word adds to a good match if it's only in the body.
+const BODY_CREDIT: f32 = 0.6;
+
+/// How much of a query a document contains.
+struct Coverage {
+    /// The covered fraction of the query's weight.
+    fraction: f32,
+    shared_words: f32,
+}
+
+impl Coverage {
+    fn evidence(&self) -> f32 {
+        self.fraction * self.shared_words
+    }
+}
 
 /// Either a single token, or two adjacent tokens with the smaller one first.
 type Feature = (Token, Option<Token>);
@@ -120,13 +141,27 @@ impl Index {
         self.tokenizer.parse_query(text)
     }
 
-    /// Whether a document covers enough of the query to be about the same subject. Rare words count
-    /// the most, and unknown or misspelled words count against every document.
+    /// Whether a document covers enough of the query to be about the same subject.
     pub(super) fn is_relevant(&self, document: usize, query: &Query) -> bool {
-        if is_keyword_search(query) {
-            return true;
-        }
+        let coverage = self.coverage(document, query, 1.0);
+        is_keyword_search(query)
+            || coverage.fraction >= MIN_COVERAGE
+            || coverage.evidence() >= MIN_EVIDENCE
+    }
 
+    /// Whether a document is likely to answer the query. A long answer mentions many things in
+    /// passing, so this gives more credit for the words of its headings.
+    pub(super) fn is_good_match(&self, document: usize, query: &Query) -> bool {
+        // A lesson's step has no heading, but it's only a sentence or two.
+        let has_headings = !self.headings[document].is_empty();
+        let coverage = self.coverage(document, query, if has_headings { BODY_CREDIT } else { 1.0 });
+        coverage.fraction >= MIN_GOOD_COVERAGE || coverage.evidence() >= MIN_GOOD_EVIDENCE
+    }
+
+    /// Measures how much of the query a document contains. Rare words count the most, and unknown
+    /// or misspelled words count against every document. A word that's in none of the headings
+    /// earns only `body_credit` of its weight.
+    fn coverage(&self, document: usize, query: &Query, body_credit: f32) -> Coverage {
         let mut total_weight = UNKNOWN_WORD_WEIGHT * query.unknown_words as f32
             + CORRECTED_WORD_WEIGHT * query.corrected_words as f32;
         let mut covered_weight = 0.0;
@@ -141,13 +176,13 @@ impl Index {
 
             let is_in_document = self.postings(feature).iter().any(|(id, _)| *id == document);
             if is_in_document {
-                covered_weight += rarity;
+                let is_in_heading = self.headings[document].iter().any(|it| it.contains(&token));
+                covered_weight += if is_in_heading { rarity } else { body_credit * rarity };
                 shared_words += 1.0;
             }
         }
 
-        let coverage = covered_weight / total_weight;
-        coverage >= MIN_COVERAGE || coverage * shared_words >= MIN_EVIDENCE
+        Coverage { fraction: covered_weight / total_weight, shared_words }
     }
 
     /// Scores every document. One that shares no tokens with the query gets 0.

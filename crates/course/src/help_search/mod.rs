@@ -1,5 +1,5 @@
 //! Searches the common questions, the glossary, the lessons, and the stories for the answer to a
-//! student's question. The index is built from those texts, so new ones are found automatically.
+//! question. The index is built from those texts, so new ones are found automatically.
 //!
 //! `words.rs` turns text into tokens, and `index.rs` uses the tokens to rank the passages.
 //!
@@ -37,6 +37,14 @@ pub struct Passage {
     pub text: String,
     /// The ID of a lesson or story that demonstrates it, and the step number.
     pub step: Option<(&'static str, usize)>,
+}
+
+/// The passages that match a query, starting with the best.
+#[derive(Debug, Default)]
+pub struct SearchResults<'a> {
+    pub passages: Vec<&'a Passage>,
+    /// Whether one of the first passages is about the query, rather than just sharing its words.
+    pub has_good_match: bool,
 }
 
 /// A full-text search over the course material.
@@ -108,19 +116,17 @@ impl CourseSearch {
         self.add(passage, &[entry.title(), entry.id], STORY_WEIGHT);
     }
 
-    /// Returns the passages that best match `query`, starting with the best. The result is empty if
-    /// the query is about something that the course doesn't cover.
+    /// Returns the passages that best match `query`. There are none if the query is about something
+    /// that the course doesn't cover.
     #[inline(never)]
-    pub fn find(&self, query: &str) -> Vec<&Passage> {
+    pub fn find(&self, query: &str) -> SearchResults<'_> {
         let query = self.index.parse_query(query);
         let ranking = self.rank(&query);
 
-        let is_on_topic = ranking
-            .iter()
-            .take(MAX_PASSAGES_CHECKED)
-            .any(|(_, document)| self.index.is_relevant(*document, &query));
-        if !is_on_topic {
-            return Vec::new();
+        let best = || ranking.iter().take(MAX_PASSAGES_CHECKED).map(|&(_, document)| document);
+        let has_good_match = best().any(|document| self.index.is_good_match(document, &query));
+        if !best().any(|document| self.index.is_relevant(document, &query)) {
+            return SearchResults::default();
         }
 
         let min_score = ranking.first().map_or(0.0, |(score, _)| score * MIN_RELATIVE_SCORE);
@@ -131,7 +137,7 @@ impl CourseSearch {
                 hits.push(passage);
             }
         }
-        hits
+        SearchResults { passages: hits, has_good_match }
     }
 
     /// Returns every document's weighted score and number, with the highest score first.

@@ -143,7 +143,7 @@ fn the_search_shows_only_a_question_and_its_explanation() {
             let title = format!("{}, step {number}", entry.title());
             let text = format!("{} {because}", step.sentence);
 
-            for hit in search.find(&text).into_iter().filter(|hit| hit.title == title) {
+            for hit in search.find(&text).passages.into_iter().filter(|hit| hit.title == title) {
                 assert_eq!(hit.text, text);
                 found += 1;
             }

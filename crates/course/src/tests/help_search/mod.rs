@@ -9,7 +9,7 @@ use crate::{CourseSearch, LESSONS, Lesson};
 /// Splits the questions into those that get results and those that don't.
 fn partition(questions: &str) -> (Vec<&str>, Vec<&str>) {
     let search = CourseSearch::new(&[]);
-    questions.lines().partition(|question| !search.find(question).is_empty())
+    questions.lines().partition(|question| !search.find(question).passages.is_empty())
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn at_least_nine_in_ten_questions_about_raft_get_results() {
 fn updating_two_keys_leads_to_transactions_rather_than_lost_updates() {
     let search = CourseSearch::new(&[]);
 
-    let hits = search.find("How do I update two keys at once?");
+    let hits = search.find("How do I update two keys at once?").passages;
 
     assert_eq!(hits[0].step, Some(("transactions", 6)));
 }
@@ -42,7 +42,7 @@ fn a_search_hit_for_a_takeaway_links_to_the_last_step_of_its_lesson() {
         let takeaway = &lesson.heading.after[0];
 
         // A common question often outranks the takeaway.
-        for hit in search.find(takeaway).into_iter().filter(|hit| hit.text == *takeaway) {
+        for hit in search.find(takeaway).passages.into_iter().filter(|hit| hit.text == *takeaway) {
             assert_eq!(hit.step, Some((entry.id, lesson.steps.len())));
             found += 1;
         }
