@@ -86,6 +86,11 @@ impl Holds {
         self.0.retain(|hold| hold.lost_at.is_none_or(|lost_at| now - lost_at < LOST_HOLD_TIMEOUT));
     }
 
+    /// Whether any hold is intact, or was lost less than `duration` ago.
+    pub(super) fn has_any_within(&self, duration: Duration, now: Instant) -> bool {
+        self.0.iter().any(|hold| hold.lost_at.is_none_or(|lost_at| now - lost_at < duration))
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

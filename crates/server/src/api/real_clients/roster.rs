@@ -1,4 +1,5 @@
-//! The list of named programs, in the order that they first appeared.
+//! The list of named programs, in the order that they first appeared. Only the first few get a
+//! card, so in a longer list, those that have gone quiet move to the end.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,6 +19,9 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// In a full roster, it makes room for a new name after this long. Without any delay, a large group
 /// of programs would replace the cards faster than anyone could read them.
 const CROWDED_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The app has cards for this many programs, and only counts the rest.
+const CARD_COUNT: usize = 4;
 
 #[derive(Default)]
 pub(super) struct Roster {
@@ -55,6 +59,13 @@ struct LatestRequest {
 impl Member {
     fn has_been_idle_for(&self, duration: Duration, now: Instant) -> bool {
         self.pending_count == 0 && self.holds.is_empty() && now - self.last_active_at >= duration
+    }
+
+    /// Whether the program seems to have exited or died, and the room has had time to see that.
+    fn is_quiet(&self, now: Instant) -> bool {
+        self.pending_count == 0
+            && now - self.last_active_at >= CROWDED_IDLE_TIMEOUT
+            && !self.holds.has_any_within(CROWDED_IDLE_TIMEOUT, now)
     }
 
     fn report(&self) -> RealClient {
@@ -218,11 +229,15 @@ impl Roster {
         }
     }
 
+    /// Drops the programs that have long been idle, and moves the quiet ones out of the others' way.
     pub(super) fn drop_idle(&mut self, now: Instant) {
         self.members.retain_mut(|member| {
             member.holds.drop_long_lost(now);
             !member.has_been_idle_for(IDLE_TIMEOUT, now)
         });
+        if self.members.len() > CARD_COUNT {
+            self.members.sort_by_key(|member| member.is_quiet(now));
+        }
     }
 
     pub(super) fn keys_to_watch(&self, now: Instant) -> Vec<(Key, Revision)> {

@@ -182,6 +182,28 @@ fn an_idle_program_is_dropped_unless_it_waits_or_holds_a_key() {
 }
 
 #[test]
+fn programs_that_have_gone_quiet_give_their_cards_to_active_ones() {
+    let mut scene = Scene::with_holder();
+    scene.request("Bob", "get?key=lock", 200, 2);
+    scene.begin("Cy", "watch?key=lock");
+    scene.request("Dee", "set?key=other&value=Dee&ttl=5s", 200, 3);
+    scene.roster.mark_lost(&Key::new("lock").unwrap(), Revision(2), scene.now);
+
+    // While every program has a card, none moves.
+    scene.wait(5);
+    assert_eq!(scene.names(), ["Ada", "Bob", "Cy", "Dee"]);
+
+    scene.request("Eve", "get?key=lock", 200, 0);
+    scene.wait(1);
+    assert_eq!(scene.names(), ["Cy", "Dee", "Eve", "Ada", "Bob"]);
+
+    // The room needs time to see that a hold was lost.
+    scene.roster.mark_lost(&Key::new("other").unwrap(), Revision(3), scene.now);
+    scene.wait(3);
+    assert_eq!(scene.names(), ["Cy", "Dee", "Eve", "Ada", "Bob"]);
+}
+
+#[test]
 fn a_full_roster_takes_a_new_name_only_in_place_of_an_idle_one() {
     let mut scene = Scene::with_holder();
     for number in 1..LIMITS.real_clients {
