@@ -2,6 +2,7 @@
 //! clients' history, and the answer key starts on a new page. The sheet is a standalone HTML file,
 //! and also well-formed XML.
 
+mod page_room;
 mod picture_size;
 pub mod practice;
 mod styles;
@@ -48,7 +49,7 @@ fn question_section((number, question): (usize, &WorksheetQuestion)) -> String {
     let picture = if let Some(history) = &question.history {
         history_chart(history, &format!("The history before question {number}"))
     } else {
-        let size = picture_size::cluster_size(view);
+        let size = picture_size::cluster_size(view, page_room::for_picture(question, number == 1));
         let title = format!("The cluster before question {number}");
         cluster_view(view, facts, size, &title) + &store_contents(view)
     };

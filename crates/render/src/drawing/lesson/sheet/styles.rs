@@ -1,4 +1,7 @@
 //! The CSS of a sheet, for screen and print.
+//!
+//! The text before a lesson's first question may break, because a teacher's can be too long to
+//! share the first page with its picture. Moving all of it would leave that page empty.
 
 pub(super) const STYLES: &str = r#"
 body { max-width: 186mm; margin: 24px auto; padding: 0 16px; font: 15px/1.4 system-ui, sans-serif; color: black; background: white; }
@@ -9,8 +12,9 @@ ol, ul { margin: 0.3em 0; }
 .name { display: flex; gap: 0.5em; margin: 1em 0; }
 .name::after { content: ""; flex: 1; border-bottom: 1px solid gray; }
 section { padding: 0.8em 0; border-top: 1px solid gray; break-inside: avoid; }
+.name + section:not(.problem) { break-inside: auto; }
 .question { break-inside: avoid; }
-.question svg { display: block; width: 100%; height: auto; margin: 0.6em 0; }
+.question svg { display: block; width: 100%; max-width: 186mm; height: auto; margin: 0.6em 0; }
 .response { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 70mm), 1fr)); gap: 0 5mm; }
 .tables { display: flex; flex-wrap: wrap; align-items: start; gap: 0.5em 2em; margin: 0.5em 0; }
 table { border-collapse: collapse; text-align: center; }
