@@ -131,7 +131,7 @@ function horseshoe([middle, level, width, height], [wide, high]) {
   const card = (/** @type {number} */ side, /** @type {number} */ y) => [middle + side * reach, y, wide, high];
   const first = card(0, level - (height - high) / 2);
   const low = level + (height - high) / 2;
-  const [, upper] = linedUp(card(1, Math.max(first[1], low - high - 44)), [first]);
+  const [, upper] = linedUp(card(1, Math.max(first[1], Math.min(low - high - 44, level))), [first]);
   return height <= 326 && low > upper ? [first, card(1, upper), card(1, low), card(-1, low), card(-1, upper)] : undefined;
 }
 
@@ -163,7 +163,7 @@ function roomyRing(area, size, user) {
 
 // The first ring on which the cards keep their minimum gap.
 function tightRing({ isPhone, area }, size) {
-  let cards = isPhone && ifApart(columns(area, size), size);
+  let cards = isPhone && (ifApart(columns(area, size), size) || ifApart(horseshoe(area, size), size));
   for (const curve of CURVES) cards ||= ifApart(ring(area, size, curve, size[2], 0), size);
   return cards;
 }

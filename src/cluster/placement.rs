@@ -167,7 +167,7 @@ impl LayoutInputs {
     }
 
     /// If the buttons are hidden, gives their room to two boxes that both show a request, or to the
-    /// user's box below the clients' cards, where requests tend to have a condition.
+    /// user's box below the clients' cards, where requests tend to have a condition, or in a small view.
     fn with_room_of_buttons(&self, layout: Layout) -> Layout {
         let Some(needs) = self.clients else { return layout };
         if !self.hides_buttons || !needs.has_user_request {
@@ -176,7 +176,7 @@ impl LayoutInputs {
 
         if needs.has_other_clients {
             without_buttons(&layout)
-        } else if self.card_owners.is_empty() {
+        } else if self.card_owners.is_empty() && !layout.density.is_small() {
             layout
         } else {
             user_without_buttons(&layout)

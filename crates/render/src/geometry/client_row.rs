@@ -8,9 +8,11 @@ use kvorum_playground::view::MessageEnd;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 
+use super::arch::arch;
 use super::frame::Frame;
-use super::layout::{CardSize, Layout, MAX_ONE_ROW_HEIGHT, READABLE_WIDTH, Rect, SIZES};
-use super::ring::lined_up;
+use super::layout::{
+    CardSize, Layout, MAX_ONE_ROW_HEIGHT, MIN_PATH, READABLE_WIDTH, Rect, SIGN_ROOM, SIZES,
+};
 
 /// Any further clients share a summary.
 pub const MAX_CLIENT_CARDS: usize = 4;
@@ -18,8 +20,7 @@ pub const MAX_CLIENT_CARDS: usize = 4;
 // Lengths are in pixels. `client-cards.css` fills cards of these heights.
 const GAP: f64 = 8.0;
 const SUMMARY_WIDTH: f64 = 44.0;
-const MIN_CARD_WIDTH: f64 = 148.0;
-/// On a narrower card, a belief takes two lines.
+/// On a narrower card, a belief and a request take two lines each.
 const MIN_WIDTH_FOR_ONE_LINE: f64 = 250.0;
 const LINE_HEIGHT: f64 = 20.0;
 
@@ -50,6 +51,14 @@ impl ClientCardForm {
             Self::Tall
         } else {
             Self::Low
+        }
+    }
+
+    fn min_width(self) -> f64 {
+        match self {
+            Self::Tall | Self::Low => 148.0,
+            // Three fit side by side, with their buttons in their menus.
+            Self::Small => 108.0,
         }
     }
 
@@ -86,7 +95,7 @@ impl ClientRow {
 
         // Decide how many cards fit. The summary may take the room of one.
         let columns_in = |width: f64| {
-            (((width + GAP) / (MIN_CARD_WIDTH + GAP)) as usize).clamp(1, MAX_CLIENT_CARDS)
+            (((width + GAP) / (form.min_width() + GAP)) as usize).clamp(1, MAX_CLIENT_CARDS)
         };
         let max_rows = if frame.height >= MIN_HEIGHT_FOR_TWO_ROWS { 2 } else { 1 };
         let capacity = |width| (columns_in(width) * max_rows).min(MAX_CLIENT_CARDS);
@@ -163,9 +172,13 @@ pub fn layout_with_clients(
     let frame = Frame::at_least(width, height).above_clients(client_row.height);
 
     let is_allowed = |size: &CardSize| is_suitable(size, frame);
-    let fan =
-        SIZES.iter().filter(|size| is_allowed(size)).find_map(|size| fan(frame, nodes, *size));
-    let layout = fan.unwrap_or_else(|| Layout::with_sizes(frame, nodes, &is_allowed, 0.0));
+    // The opening of an arch gives the clients a free path to most of the nodes.
+    let arch_of = |size: &CardSize| {
+        let row_gaps = [MIN_PATH + 2.0 * SIGN_ROOM, size.gap];
+        row_gaps.into_iter().find_map(|row_gap| arch(frame, nodes, *size, row_gap))
+    };
+    let layout = SIZES.iter().filter(|size| is_allowed(size)).find_map(arch_of);
+    let layout = layout.unwrap_or_else(|| Layout::with_sizes(frame, nodes, &is_allowed, 0.0));
     Layout { client_row, ..layout }
 }
 
@@ -180,37 +193,4 @@ fn is_suitable(size: &CardSize, frame: Frame) -> bool {
     let max_height = (frame.card_area().height - MIN_GAP_BETWEEN_TALL_CARDS) / 2.0;
     size.width <= READABLE_WIDTH.max(frame.width * MAX_WIDTH_SHARE)
         && size.height <= MAX_ONE_ROW_HEIGHT.max(max_height)
-}
-
-/// Three or five nodes on a ring that's upside down. It needs only two rows, and it leaves the
-/// clients a free path to most of the nodes.
-fn fan(frame: Frame, nodes: &[NodeId], size: CardSize) -> Option<Layout> {
-    const MAX_REACH: f64 = 340.0;
-    const ROW_GAP: f64 = 46.0;
-    /// This puts an upper card about as far from the first card as from the outer one.
-    const UPPER_REACH_SHARE: f64 = 0.55;
-
-    let CardSize { width, height, gap, density } = size;
-    let area = frame.card_area();
-    let reach = ((area.width - width) / 2.0).min(MAX_REACH);
-    if reach < 0.0 || area.height < 2.0 * height {
-        return None;
-    }
-
-    let card = |dx: f64, row: f64| {
-        let top = (area.top() + row * (height + ROW_GAP)).min(area.bottom() - height);
-        Rect::around(area.x + dx, top + height / 2.0, (width, height))
-    };
-    let cards = match nodes.len() {
-        3 => vec![card(0.0, 1.0), card(-reach, 0.0), card(reach, 0.0)],
-        5 => {
-            let first = card(0.0, 2.0);
-            let outer = |dx| lined_up(card(dx, 1.0), &[first]);
-            let upper = (reach * UPPER_REACH_SHARE).max(width / 2.0 + gap).round();
-            vec![first, outer(-reach), card(-upper, 0.0), card(upper, 0.0), outer(reach)]
-        }
-        _ => return None,
-    };
-    Some(Layout::from_cards(frame, nodes.iter().copied().zip(cards), density))
-        .filter(|layout| layout.has_room(gap))
 }

@@ -15,9 +15,10 @@ use kvorum_raft::NodeId;
 
 use crate::format::decimals::Rem;
 use crate::geometry::Point;
+use crate::geometry::arch::arch;
 use crate::geometry::client_row::ClientRow;
 use crate::geometry::frame::Frame;
-use crate::geometry::ring::{CardRing, Curve, lined_up};
+use crate::geometry::ring::{CardRing, Curve};
 
 /// A rectangle, positioned by its center.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -246,6 +247,7 @@ impl Layout {
         let curves = RING_POWERS.map(Curve::new);
         let tight_ring = |size| {
             Self::columns(frame, nodes, size)
+                .or_else(|| if frame.is_phone { Self::horseshoe(frame, nodes, size) } else { None })
                 .or_else(|| Self::ring(frame, nodes, size, &curves, Spacing::Tight))
         };
         let wants_room = nodes.len() <= MAX_NODES_WITH_ROOM && !frame.is_phone;
@@ -400,28 +402,15 @@ impl Layout {
             .filter(|layout| layout.has_room(gap))
     }
 
-    /// Five cards along the upper and side edges of a view that is too low for a ring, which keeps
-    /// the middle free for messages.
+    /// An arch of five cards, for a view that is too low for a ring.
     fn horseshoe(frame: Frame, nodes: &[NodeId], size: CardSize) -> Option<Self> {
         const MAX_AREA_HEIGHT: f64 = 326.0;
-        const MAX_REACH: f64 = 340.0;
         const ROW_GAP: f64 = 44.0;
 
-        let CardSize { width, height, gap, density } = size;
-        let area = frame.card_area();
-        if nodes.len() != 5 || area.height > MAX_AREA_HEIGHT {
+        if nodes.len() != 5 || frame.card_area().height > MAX_AREA_HEIGHT {
             return None;
         }
-
-        let reach = ((area.width - width) / 2.0).min(MAX_REACH);
-        let card = |side: f64, y: f64| Rect::around(area.x + side * reach, y, (width, height));
-        let first = card(0.0, area.top() + height / 2.0);
-        let low = area.bottom() - height / 2.0;
-        let high = lined_up(card(1.0, first.y.max(low - height - ROW_GAP)), &[first]).y;
-
-        let cards = [first, card(1.0, high), card(1.0, low), card(-1.0, low), card(-1.0, high)];
-        Some(Self::from_cards(frame, nodes.iter().copied().zip(cards), density))
-            .filter(|layout| low > high && layout.has_room(gap))
+        arch(frame, nodes, size, ROW_GAP)
     }
 
     /// Rows of cards. Returns `None` if they don't fit, unless they `may_overlap`.

@@ -15,8 +15,12 @@ const WIDTH_FOR_USER_ALONE: f64 = 440.0;
 #[inline(never)]
 pub fn user_without_buttons(layout: &Layout) -> Layout {
     let frame = Frame::new(layout.width, layout.height);
-    let [first_button, _] = frame.buttons();
+    // A taller box has been fitted between the cards.
+    if layout.you.height > frame.control_height {
+        return layout.clone();
+    }
 
+    let [first_button, _] = frame.buttons();
     let room = layout.width - 2.0 * first_button.left();
     let width = room.min(WIDTH_FOR_USER_ALONE).max(layout.you.width);
     Layout { you: Rect { x: layout.width / 2.0, width, ..layout.you }, ..layout.clone() }

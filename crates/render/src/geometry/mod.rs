@@ -3,6 +3,7 @@
 //!
 //! Nothing here needs a browser, so it can be built and tested natively.
 
+mod arch;
 pub mod axis;
 pub mod client_row;
 pub mod clients;

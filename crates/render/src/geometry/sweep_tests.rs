@@ -1,11 +1,13 @@
 //! Checks the margins, the alignment, and the gaps for every size of cluster.
 
+use std::cmp::Ordering;
+
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 
 use super::client_row::{MAX_CLIENT_CARDS, layout_with_clients};
 use super::clients::{ClientNeeds, Lines, with_large_clients};
-use super::layout::{Layout, Rect, readable_layout};
+use super::layout::{Density, Layout, MIN_PATH, Rect, readable_layout};
 use super::sides;
 
 /// The cluster view in windows of 1440 × 900, 1366 × 650, and 1280 × 720, and on a projector.
@@ -237,4 +239,58 @@ fn a_long_request_takes_the_line_above_its_response() {
     let lines = Lines::fitting(&layout.you, "set counter 2 if revision 3", false);
 
     assert_eq!(lines, Lines::ResponseBelow);
+}
+
+/// Whether each card is to the left of the first one, in its column, or to its right.
+fn columns_of(layout: &Layout) -> Vec<Ordering> {
+    let first = layout.nodes[&NodeId(1)];
+    layout.nodes.values().map(|card| card.x.total_cmp(&first.x)).collect()
+}
+
+#[test]
+fn adding_a_client_keeps_the_nodes_in_their_order() {
+    for (width, height) in DESKTOPS.into_iter().chain(BESIDE_LOGS).chain(PHONES) {
+        for count in [3, 5] {
+            let before = readable_layout(width, height, &nodes(count));
+
+            let after = layout_with_clients(width, height, &nodes(count), &client_ids(1));
+
+            assert_eq!(columns_of(&after), columns_of(&before), "{}", describe(&after));
+            let clockwise = after.nodes.values().take(count.div_ceil(2) as usize);
+            assert!(clockwise.is_sorted_by_key(|card| card.y), "{after:?}");
+        }
+    }
+}
+
+#[test]
+fn on_a_laptop_the_nodes_above_a_client_leave_room_for_messages() {
+    // Windows of 1366 × 768 and 1440 × 900.
+    for (width, height) in [(915.0, 560.0), (965.0, 692.0)] {
+        for count in [3, 5] {
+            let layout = layout_with_clients(width, height, &nodes(count), &client_ids(1));
+
+            assert_apart(&layout, &Vec::from_iter(layout.nodes.values().copied()), MIN_PATH);
+        }
+    }
+}
+
+/// The cluster view of a lesson in a window of 390 × 664.
+const PHONE_IN_LESSON: (f64, f64) = (390.0, 264.0);
+
+#[test]
+fn in_a_lesson_on_a_phone_five_nodes_have_room_for_their_logs() {
+    let (width, height) = PHONE_IN_LESSON;
+
+    let layout = Layout::new(width, height, &nodes(5));
+
+    assert!(layout.density == Density::Brief && layout.cards().all(|card| card.width > 100.0));
+}
+
+#[test]
+fn in_a_lesson_on_a_phone_three_clients_have_cards_and_three_nodes_have_room_for_keys() {
+    let (width, height) = PHONE_IN_LESSON;
+
+    let layout = layout_with_clients(width, height, &nodes(3), &client_ids(3));
+
+    assert_eq!((layout.client_row.cards().len(), layout.density), (3, Density::Brief));
 }
