@@ -20,6 +20,13 @@ struct Item {
     title: &'static str,
 }
 
+/// A wide screen has this in the header instead.
+const EXPLORE_ITEM: Item = Item {
+    shortcut: Shortcut::Explore,
+    label: "Explore…",
+    title: "Counterexamples, real incidents, other protocols, and your own program",
+};
+
 /// The items that share or replace the run.
 const RUN_ITEMS: [Item; 3] = [
     Item {
@@ -131,6 +138,7 @@ impl Menu {
                     role="group"
                     aria-label="Menu"
                 >
+                    { self.item(session, &EXPLORE_ITEM) }
                     { phone_items(session, mode, is_own_cluster) }
                     { items(&RUN_ITEMS) }
                     <hr data-wide={modes_need_wide_screen.then_some("")} />
@@ -149,7 +157,7 @@ impl Menu {
         html! {
             <button
                 type="button"
-                class="menu-item"
+                class={classes!("menu-item", (shortcut == Shortcut::Explore).then_some("explore-item"))}
                 popovertarget="page-menu"
                 popovertargetaction="hide"
                 data-wide={needs_wide_screen.then_some("")}
