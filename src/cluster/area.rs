@@ -317,7 +317,8 @@ fn cards(
     let Props { view, marked, overlay, callbacks, .. } = props;
     let layout = &placement.layout;
     let is_partitioned = sides.len() > 1;
-    let shows_logs = !props.has_log_table && layout.density != Density::Compact;
+    let omits_log = props.has_log_table || view.prefers_key_to_logs(layout);
+    let shows_logs = !omits_log && layout.density != Density::Compact;
 
     let card = |(node, store): CardContent| {
         let rect = *layout.node(node.id)?;
@@ -334,10 +335,10 @@ fn cards(
                 partition_offset={placement.partition_offset(node.id)}
                 density={layout.density}
                 has_inspector={props.has_inspector}
-                has_log_table={props.has_log_table}
+                {omits_log}
                 log_marks={if shows_logs { view.log_marks(&node) } else { LogMarks::default() }}
                 {store}
-                notes={view.notes(node.id)}
+                notes={view.notes(node.id, props.has_log_table)}
                 membership={view.membership(node.id)}
                 side={side.map(side_letter)}
                 is_side_labeled={!placement.are_sides_apart || sides != view.network.sides}

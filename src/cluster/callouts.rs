@@ -16,6 +16,7 @@ use yew::{Html, html};
 
 use crate::browser::dom;
 use crate::ui::widgets::bar::PANEL_CALLOUT_ID;
+use crate::ui::widgets::question_fit;
 
 const MESSAGE_ID: &str = "message-callout";
 const TIMER_ID: &str = "timer-callout";
@@ -55,7 +56,9 @@ impl Callouts {
     /// Shows the callout of the message that has one, or clears it if none does.
     pub(super) fn show_messages(&mut self, document: &Document, messages: &[FlyingMessage<'_>]) {
         self.message.show(document, MESSAGE_ID, messages.iter().find_map(floating_content));
-        self.panel.show(document, PANEL_CALLOUT_ID, messages.iter().find_map(panel_content));
+        if self.panel.show(document, PANEL_CALLOUT_ID, messages.iter().find_map(panel_content)) {
+            question_fit::refit();
+        }
     }
 
     /// Labels an election timer with an arrow that points to it, or clears the label if `None`.
@@ -111,11 +114,13 @@ fn position_style(rect: &Rect) -> String {
 
 impl Slot {
     /// Writes `content` to the element with the given ID, or empties the element if it's `None`.
-    fn show(&mut self, document: &Document, id: &str, content: Option<Content>) {
+    /// Returns whether that changed anything.
+    fn show(&mut self, document: &Document, id: &str, content: Option<Content>) -> bool {
+        let was_shown = self.shown.is_some();
         if let Some((element, old_content)) = &self.shown {
             // If Yew has replaced the element, even unchanged content has to be written again.
             if content.as_ref() == Some(old_content) && element.is_connected() {
-                return;
+                return false;
             }
             element.set_text_content(None);
         }
@@ -126,5 +131,6 @@ impl Slot {
             element.set_attribute("style", &content.style).ok()?;
             Some((element, content))
         });
+        was_shown || self.shown.is_some()
     }
 }

@@ -36,22 +36,36 @@ pub(crate) fn LogListRows(Props { clients, subject }: &Props) -> Html {
         }
     });
 
-    let row = |row: &LogRow| {
-        let sender = row.sender.and_then(|id| clients.find(id));
-        html! {
-            <Row
-                key={row.first}
-                row={row.clone()}
-                sender={sender.map(|(position, client)| Sender(position, Rc::clone(client)))}
-                is_subject={subject.has_row(row)}
-            />
-        }
-    };
+    let row = |row| row_html(row, clients, subject.has_row(row));
     html! {
         <div class="log-list" ref={scroller} tabindex="0" role="group" aria-label="Entries">
             <ol role="list">{ for rows.iter().map(row) }</ol>
         </div>
     }
+}
+
+/// Shows only the rows that a step is about, for a screen that has no room for the list.
+pub(crate) fn cited_rows(clients: &Clients, subject: &Subject) -> Html {
+    /// Any more would crowd out the step's text.
+    const MAX_ROWS: usize = 3;
+
+    let rows = clients.log_list.iter().flat_map(|list| &list.rows);
+    let cited: Vec<&LogRow> = rows.filter(|row| subject.has_row(row)).collect();
+    let newest = &cited[cited.len().saturating_sub(MAX_ROWS)..];
+
+    html! {
+        <div class="cited-rows" role="group" aria-label="Log entries in this step">
+            if !newest.is_empty() {
+                <ol role="list">{ for newest.iter().map(|row| row_html(row, clients, false)) }</ol>
+            }
+        </div>
+    }
+}
+
+fn row_html(row: &LogRow, clients: &Clients, is_subject: bool) -> Html {
+    let sender = row.sender.and_then(|id| clients.find(id));
+    let sender = sender.map(|(position, client)| Sender(position, Rc::clone(client)));
+    html! { <Row key={row.first} row={row.clone()} {sender} {is_subject} /> }
 }
 
 /// Scrolls back just far enough to show the row at `position`, or else to the newest row.

@@ -13,7 +13,7 @@ use kvorum_render::content::client_cards::without_card_owners;
 use kvorum_render::content::log_marks::{LogMarks, MarkSources, reference_node};
 use kvorum_render::content::{
     CardNote, LastRequest, StoreRows, card_notes, has_data, keys_of_requests, last_requests,
-    row_count, store_rows,
+    progress_note, row_count, store_rows,
 };
 use kvorum_render::display_list::cluster_view::Network;
 use kvorum_render::geometry::layout::{Density, Layout};
@@ -173,8 +173,18 @@ impl ClusterSnapshot {
         self.nodes.iter().position(|node| node.id == id)
     }
 
-    pub(crate) fn notes(&self, id: NodeId) -> Vec<CardNote> {
-        self.node_index(id).and_then(|index| self.notes.get(index).cloned()).unwrap_or_default()
+    /// The notes on a node's card, with the most important one first.
+    pub(crate) fn notes(&self, id: NodeId, has_log_table: bool) -> Vec<CardNote> {
+        let notes = self.node_index(id).and_then(|index| self.notes.get(index));
+        let mut notes = notes.cloned().unwrap_or_default();
+        if self.subject.progress
+            && !has_log_table
+            && let Some(leader) = self.network.leader.and_then(|leader| self.node(leader))
+            && let Some(note) = progress_note(leader, id)
+        {
+            notes.insert(0, note);
+        }
+        notes
     }
 
     pub(crate) fn membership(&self, id: NodeId) -> Membership {
@@ -205,6 +215,14 @@ impl ClusterSnapshot {
         store_rows(&nodes, self.committed.as_ref(), keys, max_rows)
     }
 
+    /// Whether the cards give the line of their logs to a second key. What clients do often involves
+    /// two, such as a lock and the key that it protects, and it rarely shows in the entries' terms.
+    pub(crate) fn prefers_key_to_logs(&self, layout: &Layout) -> bool {
+        let has_two_keys =
+            self.keys.as_ref().is_some_and(|keys| keys.recent.in_rows(2).count() > 1);
+        self.clients.is_some() && has_two_keys && row_count(layout) == 1
+    }
+
     /// Returns how many rows of keys and values fit on a card.
     fn max_store_rows(&self, layout: &Layout, has_log_table: bool) -> usize {
         // A program's own fields take up all but one of the rows.
@@ -215,10 +233,13 @@ impl ClusterSnapshot {
 
         // When the logs are in the table, a card's last line is free unless a note or a membership
         // button needs it.
-        // On a narrow card, that's a tight fit, which only the clients' two keys are worth.
-        let is_large_enough = layout.density == Density::Full
-            || (layout.density == Density::Narrow && self.clients.is_some());
-        let has_free_line = has_log_table
+        // On a smaller card, that's a tight fit, which only the clients' two keys are worth.
+        let is_large_enough = match layout.density {
+            Density::Full => true,
+            Density::Narrow | Density::Brief => self.clients.is_some(),
+            Density::Compact => false,
+        };
+        let has_free_line = (has_log_table || self.prefers_key_to_logs(layout))
             && is_large_enough
             && self.notes.iter().all(Vec::is_empty)
             && self.memberships.iter().all(|membership| *membership == Membership::Member);

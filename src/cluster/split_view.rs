@@ -360,7 +360,7 @@ fn read_only_card(
             {rect}
             partition_offset={placement.partition_offset(node.id)}
             {store}
-            notes={view.notes(node.id)}
+            notes={view.notes(node.id, false)}
             membership={view.membership(node.id)}
             density={layout.density}
             side={side.map(side_letter)}

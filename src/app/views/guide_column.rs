@@ -4,6 +4,9 @@
 //! is. The panel takes the height that it needs, and the table makes do with the rest. The
 //! stylesheet (`lesson-layout.css`) reverses that priority during a step about the logs, and makes
 //! the panel denser if its text would otherwise have to scroll.
+//!
+//! A narrow screen has no room for the table. While there are clients, it shows just the entries
+//! that the step is about, between the cluster and the panel.
 
 use kvorum_playground::view::Subject;
 use kvorum_render::format::decimals::Rem;
@@ -16,6 +19,7 @@ use crate::app::views::cache::ViewCache;
 use crate::app::views::cluster::{has_table_below_guide, log_panel};
 use crate::browser::{deferred, dom};
 use crate::cluster::area;
+use crate::cluster::log_list::cited_rows;
 use crate::features::course::guide::{self, GuideContent, LogTableNeeds};
 use crate::features::course::story::StoryPanel;
 use crate::model::AppState;
@@ -89,14 +93,20 @@ impl App {
         };
         let is_about_entries = subject.progress || !subject.entries.is_empty();
 
+        let area = self.cluster_area_props(state);
+        let cited = area.view.clients.as_ref().map(|it| cited_rows(it, &area.view.subject));
+
         html! {
-            <GuideLogs
-                area={self.cluster_area_props(state)}
-                {needs}
-                {step}
-                is_collapsed={state.appearance.hides_log_table}
-                is_discussed={needs.is_hands_on || is_about_entries || state.shows_story()}
-            />
+            <>
+                <GuideLogs
+                    {area}
+                    {needs}
+                    {step}
+                    is_collapsed={state.appearance.hides_log_table}
+                    is_discussed={needs.is_hands_on || is_about_entries || state.shows_story()}
+                />
+                { cited }
+            </>
         }
     }
 }

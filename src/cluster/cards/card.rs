@@ -61,9 +61,9 @@ pub(crate) struct Props {
     /// Whether the inspector is next to the cluster, so that the node's name can link to it.
     #[prop_or_default]
     pub(crate) has_inspector: bool,
-    /// Whether the log table shows the node's log, so that the card doesn't have to.
+    /// Whether to leave out the node's log, because the log table has it or a key needs its line.
     #[prop_or_default]
-    pub(crate) has_log_table: bool,
+    pub(crate) omits_log: bool,
     #[prop_or_default]
     pub(crate) log_marks: LogMarks,
     /// The node's side of a partition, such as `A` or `B`.
@@ -182,14 +182,14 @@ impl Props {
 
     fn shows_log(&self) -> bool {
         let has_log = self.node.has(Part::Log) && self.node.failure.is_none();
-        has_log && !self.has_log_table && self.density != Density::Compact
+        has_log && !self.omits_log && self.density != Density::Compact
     }
 
     /// Whether one row of keys is all there is below the header. It then shares the menu's line.
     fn has_single_row(&self) -> bool {
         let is_built_in = self.node.program.is_none() && self.node.process.is_none();
         let is_footer_empty =
-            self.has_log_table && self.notes.is_empty() && self.join_button_label().is_none();
+            self.omits_log && self.notes.is_empty() && self.join_button_label().is_none();
         let is_wide_enough = self.rect.width >= MIN_WIDTH_FOR_KEY_BESIDE_MENU;
         is_built_in && is_footer_empty && is_wide_enough && self.store.rows.len() <= 1
     }

@@ -117,12 +117,17 @@ fn expiry(node: &NodeView, row: &KeyRow) -> Option<Html> {
     let is_timing = matches!(node.role, Some(RoleView::Leader | RoleView::OldLeader));
 
     Some(html! {
-        <span class="pair-expiry" title={format!("Revision {revision}, which expires")}>
-            { format!(" #{revision}") }
+        <>
             if is_timing {
                 <span class="lifetime" data-lifetime={format!("{} {}", node.id, row.key)} />
             }
-        </span>
+            <span
+                class="pair-expiry"
+                title={format!("Revision {revision}, which expires")}
+            >
+                { format!(" #{revision}") }
+            </span>
+        </>
     })
 }
 

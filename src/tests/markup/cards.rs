@@ -112,7 +112,7 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         notes: Vec::new(),
         membership: Membership::Member,
         has_inspector: true,
-        has_log_table: false,
+        omits_log: false,
         log_marks: LogMarks::default(),
         density,
         side: None,
@@ -178,7 +178,7 @@ async fn a_log_block_shows_the_term_and_durability_of_its_entry() {
 
 #[tokio::test]
 async fn a_card_hides_its_log_while_the_log_table_is_shown() {
-    let props = card::Props { has_log_table: true, ..card_props(candidate(), Density::Full) };
+    let props = card::Props { omits_log: true, ..card_props(candidate(), Density::Full) };
 
     let html = render(props).await;
 

@@ -19,7 +19,7 @@ pub(crate) mod permit;
 pub(crate) mod placeholder;
 pub(crate) mod popup;
 pub(crate) mod question;
-mod question_fit;
+pub(crate) mod question_fit;
 pub(crate) mod request_trace;
 pub(crate) mod settings;
 pub(crate) mod size;

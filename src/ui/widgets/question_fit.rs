@@ -6,6 +6,7 @@
 use web_sys::Element;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_node_ref};
 
+use crate::browser::dom;
 use crate::browser::size_watch::SizeWatch;
 
 const ATTRIBUTE: &str = "data-fit";
@@ -40,7 +41,14 @@ pub(super) fn QuestionFit(props: &Props) -> Html {
         }
     });
 
-    html! { <span hidden=true ref={marker} /> }
+    html! { <span class="question-fit" hidden=true ref={marker} /> }
+}
+
+/// Fits the open question again, if there is one. Call this after adding to the guide without Yew.
+pub(crate) fn refit() {
+    if let Some(guide) = dom::find(".guide:has(.question-fit)") {
+        fit(&guide);
+    }
 }
 
 /// Chooses the first layout in which the guide doesn't scroll, or else the last.

@@ -26,7 +26,7 @@ pub use fields::field_lines;
 use kvorum_playground::view::{EntryText, NodeView};
 use kvorum_raft::Payload;
 pub use labels::label_messages;
-pub use notes::{CardNote, card_notes};
+pub use notes::{CardNote, card_notes, progress_note};
 pub use outcomes::has_unknown_outcome;
 pub use rows::{
     Absence, KeyRow, Staleness, StoreRows, empty_store_text, keys_of_requests, row_count,

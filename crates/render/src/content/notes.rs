@@ -42,6 +42,15 @@ pub fn card_notes(nodes: &[&NodeView], now: Time, subject: &Subject) -> Vec<Vec<
     nodes.iter().map(|node| node_notes(node, now, topics)).collect()
 }
 
+/// The leader's `nextIndex` and `matchIndex` for `node`, if that's one of its followers. A card
+/// shows them only in the absence of the log table, which has columns for them.
+#[inline(never)]
+pub fn progress_note(leader: &NodeView, node: NodeId) -> Option<CardNote> {
+    let follower = leader.followers.iter().find(|follower| follower.id == node)?;
+    let text = format!("next {}, match {}", follower.next_index, follower.match_index);
+    Some(CardNote { text, is_warning: false })
+}
+
 /// Returns one node's notes, with the most important one first.
 fn node_notes(node: &NodeView, now: Time, topics: SharedTopics) -> Vec<CardNote> {
     let note = |text: String| CardNote { text, is_warning: false };
