@@ -24,10 +24,16 @@ pub(super) fn transaction_editor(session: &Session, draft: &UseStateHandle<Draft
         if toggled.rows.is_empty() {
             toggled.rows = vec![Row::new(Kind::IfValue), Row::new(Kind::Set)];
         }
+        if toggled.shows_transaction {
+            focus_row(1);
+        }
         draft.set(toggled);
     });
     let on_send = send_callback(session, draft);
-    let on_add = callback(draft.clone(), |draft, _| edit(draft, |it| it.push(Row::new(Kind::Set))));
+    let on_add = callback(draft.clone(), |draft, _| {
+        focus_row(draft.rows.len() + 1);
+        edit(draft, |rows| rows.push(Row::new(Kind::Set)));
+    });
     let row_editors = (0..draft.rows.len()).map(|index| row_editor(draft, index, &on_send));
 
     html! {
@@ -54,6 +60,12 @@ pub(super) fn transaction_editor(session: &Session, draft: &UseStateHandle<Draft
             }
         </>
     }
+}
+
+/// Focuses a row that's about to appear, which also scrolls it into view. On a phone, it would
+/// otherwise be hidden below the other options.
+fn focus_row(number: usize) {
+    focus::set_when_rendered(format!(".request-row:nth-child({number}) select"));
 }
 
 fn edit(draft: &UseStateHandle<Draft>, change: impl FnOnce(&mut Vec<Row>)) {
