@@ -167,7 +167,8 @@ impl LayoutInputs {
     }
 
     /// If the buttons are hidden, gives their room to two boxes that both show a request, or to the
-    /// user's box below the clients' cards, where requests tend to have a condition, or in a small view.
+    /// user's box below the clients' cards, where requests tend to have a condition. In a small view,
+    /// the user's box always gets it.
     fn with_room_of_buttons(&self, layout: Layout) -> Layout {
         let Some(needs) = self.clients else { return layout };
         if !self.hides_buttons || !needs.has_user_request {

@@ -215,8 +215,8 @@ impl ClusterSnapshot {
         store_rows(&nodes, self.committed.as_ref(), keys, max_rows)
     }
 
-    /// Whether the cards give the line of their logs to a second key. What clients do often involves
-    /// two, such as a lock and the key that it protects, and it rarely shows in the entries' terms.
+    /// Whether the cards give the line of their logs to a second key. Clients often work with two,
+    /// such as a lock and the key that it protects, and the entries' terms say little about them.
     pub(crate) fn prefers_key_to_logs(&self, layout: &Layout) -> bool {
         let has_two_keys =
             self.keys.as_ref().is_some_and(|keys| keys.recent.in_rows(2).count() > 1);
