@@ -5,6 +5,7 @@
 //! addresses.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::{env, fs};
 
@@ -109,10 +110,12 @@ impl Network {
 
         let script = format!(
             r#"kvorum() {{ exec "$KVORUM" "$@"; }}; etcd() {{ exec "$ETCD" "$@"; }}
-            etcdctl() {{ "${{ETCDCTL:?}}" "$@"; }}; {line}"#
+            etcdctl() {{ "${{ETCDCTL:?}}" "$@"; }}; etcdutl() {{ "${{ETCDUTL:?}}" "$@"; }}
+            {line}"#
         );
         command.args(["sh", "-c", &script]).current_dir(self.folder.path());
         command.env("KVORUM", kvorum_binary()).env("no_proxy", "*");
+        command.envs(find_etcdutl().map(|file| ("ETCDUTL", file)));
         command
     }
 
@@ -191,6 +194,30 @@ fn adapt_to_loopback(mut line: String) -> String {
         line = line.replace("--listen ", "--listen https://") + " --port 0";
     }
     line
+}
+
+/// `etcdutl` is installed next to etcd, starting with version 3.5.
+fn find_etcdutl() -> Option<PathBuf> {
+    Some(PathBuf::from(env::var_os("ETCD")?).with_file_name("etcdutl")).filter(|file| file.exists())
+}
+
+/// Follows the guide to replace every host's data with the snapshot. Debian 12's etcd has no tool
+/// that can raise the revision, so that part is left out there.
+pub(crate) fn restore_data_folders(network: &Network) {
+    let mut restore = guide_line("snapshot restore");
+    let mut bump = String::new();
+    if find_etcdutl().is_some() {
+        bump = network.run(1, "snapshot status");
+    } else {
+        restore = restore.replace("etcdutl", "etcdctl");
+        restore = restore.replace("--bump-revision $BUMP --mark-compacted", "");
+    }
+
+    for host in HOSTS {
+        network.run(host, "mv etcd$N");
+        let output = network.shell(host, &restore).env("BUMP", bump.trim()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
 }
 
 /// Follows the guide to delete host 3's data and have it rejoin as a new member.

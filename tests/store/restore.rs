@@ -1,10 +1,14 @@
 //! Follows the backup and restore procedures in `docs/store.md`.
 
+use std::time::UNIX_EPOCH;
+
 use kvorum_process::system::supervisor::Process;
 use serde_json::json;
 use test_server::Client;
 
-use crate::network::{ETCD_CERTIFICATE, HOSTS, Network, replace_third_member};
+use crate::network::{
+    ETCD_CERTIFICATE, HOSTS, Network, replace_third_member, restore_data_folders,
+};
 use crate::servers::{start_quietly, wait_until};
 
 const ROOT_PASSWORD: &str = "open";
@@ -34,10 +38,7 @@ fn start_members(network: &Network) -> Vec<Process> {
 /// Stops the members, restores the snapshot on every host, and returns the new members.
 fn restore_snapshot(network: &Network, members: Vec<Process>) -> Vec<Process> {
     drop(members);
-    for host in HOSTS {
-        network.run(host, "mv etcd$N");
-        network.run(host, "snapshot restore");
-    }
+    restore_data_folders(network);
     start_members(network)
 }
 
@@ -90,6 +91,40 @@ fn a_gateway_logs_in_again_after_a_restore() {
     // The third gateway has to recover from writes alone.
     set(&mut network.client(3), "city", "Lima");
     network.client(2).assert_response("GET /get?key=city", 200, "Lima");
+}
+
+#[test]
+#[ignore = "needs etcd 3.5"]
+fn etcd_never_repeats_a_revision_after_a_restore() {
+    let network = Network::new();
+    let mut members = start_members(&network);
+    let _gateway = network.start_kvorum(1);
+    let client = &mut network.client(1);
+    let latest_revision = |client: &mut Client| {
+        client.fetch_json("GET /keys?values=true")["entries"][0]["revision"].as_u64().unwrap()
+    };
+    set(client, "city", "Oslo");
+    wait_for_oslo_on(client, "n1");
+    network.run(1, "snapshot save");
+    set(client, "city", "Rome");
+
+    // The second round restores the same snapshot again.
+    for _ in 0..2 {
+        let lost_revision = latest_revision(client);
+        // The guide reads the clock in whole seconds.
+        wait_until("the next second", || {
+            UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000_000 > lost_revision
+        });
+        members = restore_snapshot(&network, members);
+        network.wait_for_kvorum(1);
+
+        // A watcher who has seen the lost write is told at once.
+        let watch = format!("GET /watch?prefix=&revision={lost_revision}&wait=10m");
+        assert_eq!(client.fetch_json(&watch)["entries"][0]["value"], "Oslo");
+
+        set(client, "city", "Lima");
+        assert!((lost_revision + 1..1 << 53).contains(&latest_revision(client)));
+    }
 }
 
 /// Restoring resets the term and gives the third member its original ID back.
