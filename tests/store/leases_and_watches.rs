@@ -111,6 +111,23 @@ fn watchers_of_a_prefix_share_their_listings() {
 }
 
 #[test]
+fn watches_on_one_prefix_each_get_their_own_limit() {
+    let server = Server::with_backend(Backend::RunningEtcd, 1);
+    let client = &mut server.client();
+    let first = set(client, "key=p/a&value=1");
+
+    let (whole, (page, second)) =
+        watch_during(&server, &format!("prefix=p/&revision={first}"), || {
+            let parameters = format!("prefix=p/&revision={first}&limit=1");
+            watch_during(&server, &parameters, || set(client, "key=p/b&value=2"))
+        });
+
+    let entries = [entry("p/a", "1", first), entry("p/b", "2", second)];
+    assert_eq!(page, json!({ "revision": second, "entries": [entries[0]], "more": true }));
+    assert_eq!(whole, json!({ "revision": second, "entries": entries }));
+}
+
+#[test]
 fn watches_on_different_keys_leave_enough_files_for_other_requests() {
     // Of 192 files, 120 are for watches, and each one takes two.
     const LIMIT: usize = 60;

@@ -13,7 +13,6 @@ use crate::servers::{Backend, Server, wait_until};
 
 const SUCCESS: &str = r#"{"status":"success"}"#;
 
-/// This is etcd's shortest lifetime with its default timeouts.
 const TTL: Duration = Duration::from_secs(2);
 
 /// Long enough for a request from another thread to reach the server and start waiting.

@@ -475,8 +475,8 @@ impl LiveStore for Endpoints {
         Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(CurlAnswer::from) })
     }
 
-    fn watch(&self, watch: Watch) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(async { Arc::unwrap_or_clone(self.client.watch(watch).await) })
+    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<CurlAnswer>> {
+        Box::pin(self.client.watch(watch))
     }
 
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {

@@ -54,8 +54,8 @@ pub trait LiveStore: LiveCluster {
 
     fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer>;
 
-    /// Waits for a change. Dropping the future ends the watch.
-    fn watch(&self, watch: Watch) -> BoxFuture<'_, CurlAnswer>;
+    /// Waits for a change. Dropping the future ends the watch. Watchers may share a response.
+    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<CurlAnswer>>;
 
     /// Checks whether the cluster can serve requests. If it can't, the error is the HTTP response.
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>>;

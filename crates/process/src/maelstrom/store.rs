@@ -1,6 +1,7 @@
 //! Serves the store's HTTP API from a cluster of processes, as far as Maelstrom's protocol allows.
 
 use std::future::ready;
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use kvorum_raft::NodeId;
@@ -34,8 +35,9 @@ impl LiveStore for Cluster {
         Box::pin(ready(CurlAnswer::new(501, body)))
     }
 
-    fn watch(&self, _: Watch) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(ready(CurlAnswer::new(403, UnsupportedCommand::NEEDS_REVISIONS.to_string())))
+    fn watch(&self, _: Watch) -> BoxFuture<'_, Arc<CurlAnswer>> {
+        let response = CurlAnswer::new(403, UnsupportedCommand::NEEDS_REVISIONS.to_string());
+        Box::pin(ready(Arc::new(response)))
     }
 
     /// Succeeds if any node is running. The program may not use Raft, so it may not need a

@@ -6,8 +6,8 @@ use kvorum_raft::store::{Key, Revision, Store, Stored, Ttl};
 use kvorum_sim::cluster::{Cluster, Machine};
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::CurlAnswer;
 use super::response::to_json;
-use super::{CurlAnswer, WatchedPrefix};
 
 /// A request to list the store's keys, sorted by their bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,11 +83,6 @@ pub struct ListingCursor {
 }
 
 impl Listing {
-    /// Lists every key that starts with `prefix`, with its value and revision.
-    pub fn entries_under(prefix: &str) -> Self {
-        WatchedPrefix { text: prefix.to_string(), limit: usize::MAX }.listing()
-    }
-
     /// Builds the response from the [`served_store`] of a cluster that runs the built-in Raft.
     pub fn of_cluster(&self, cluster: &Cluster) -> CurlAnswer {
         match served_store(cluster) {

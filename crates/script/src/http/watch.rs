@@ -36,14 +36,6 @@ pub struct WatchedPrefix {
     pub limit: usize,
 }
 
-impl std::ops::Deref for WatchedPrefix {
-    type Target = str;
-
-    fn deref(&self) -> &str {
-        &self.text
-    }
-}
-
 impl WatchedPrefix {
     /// The listing that the watch responds with.
     pub fn listing(&self) -> Listing {

@@ -10,8 +10,8 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
 use crate::logging::log;
 
-/// The limit that we ask for. It's `OPEN_MAX` on macOS, the highest that every version accepts.
-const DESIRED_LIMIT: u64 = 10_240;
+/// The limit that we ask for. It has room for every watch to use a second connection, to etcd.
+const DESIRED_LIMIT: u64 = 16_384;
 
 /// The file descriptors that are set aside for the data folder and the runtime, so that having too
 /// many connections can't make a write fail.
@@ -49,7 +49,12 @@ impl OpenFiles {
 
     /// How many watches may wait at once. They leave a quarter of the connections to other requests.
     pub(crate) fn max_watches(&self) -> usize {
-        LIMITS.watches.min(self.max_connections - self.max_connections / 4)
+        self.max_watches_with(1)
+    }
+
+    /// Like [`Self::max_watches`], for watches that each need several connections.
+    pub(crate) fn max_watches_with(&self, connections_each: usize) -> usize {
+        LIMITS.watches.min((self.max_connections - self.max_connections / 4) / connections_each)
     }
 
     /// Waits until there's room for another connection. Warns the user if it has to wait.
@@ -95,21 +100,36 @@ impl OpenFiles {
 fn raise_limit() -> u64 {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+    /// The highest limit that every version of macOS accepts.
+    const MACOS_OPEN_MAX: u64 = 10_240;
+
     // `None` means unlimited.
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let soft_limit = current.unwrap_or(u64::MAX);
     let hard_limit = maximum.unwrap_or(u64::MAX);
 
-    // Don't lower a limit that's already higher.
-    let new_limit = DESIRED_LIMIT.min(hard_limit).max(soft_limit);
-    match setrlimit(Resource::Nofile, Rlimit { current: Some(new_limit), maximum }) {
-        Ok(()) => new_limit,
-        Err(_) => soft_limit,
+    for wanted in [DESIRED_LIMIT, MACOS_OPEN_MAX] {
+        // Don't lower a limit that's already higher.
+        let new_limit = wanted.min(hard_limit).max(soft_limit);
+        if setrlimit(Resource::Nofile, Rlimit { current: Some(new_limit), maximum }).is_ok() {
+            return new_limit;
+        }
     }
+    soft_limit
 }
 
 /// Windows doesn't limit the number of sockets this way, so there's nothing to raise.
 #[cfg(not(unix))]
 fn raise_limit() -> u64 {
     DESIRED_LIMIT
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_desired_limit_allows_the_documented_number_of_watches_on_etcd() {
+        assert_eq!(OpenFiles::new(DESIRED_LIMIT).max_watches_with(2), LIMITS.watches);
+    }
 }

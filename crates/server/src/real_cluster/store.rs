@@ -21,9 +21,9 @@ pub(crate) struct RealStore {
     watch_permits: Arc<Semaphore>,
 }
 
-/// A watch can need a connection to the cluster as well as its own, so only half as many fit.
+/// A watch can need a connection to the cluster as well as its own.
 fn max_watches() -> usize {
-    OPEN_FILES.max_watches() / 2
+    OPEN_FILES.max_watches_with(2)
 }
 
 impl RealStore {
@@ -36,12 +36,12 @@ impl RealStore {
     }
 
     /// Executes a parsed API request on the real cluster.
-    async fn execute(self, route: Route) -> CurlAnswer {
+    async fn execute(self, route: Route) -> Reply {
         // The journal records everything that we've observed about the cluster.
         let journal = self.cluster.journal();
         let is_unknown =
             |node| journal.with_cluster(|cluster| members::member_state(cluster, node).is_none());
-        match route {
+        let response = match route {
             Route::Request(_, Some(via)) if is_unknown(via) => CurlAnswer::unknown_via(via),
             Route::Request(Operation::Change(Change::Remove(node)), _) if is_unknown(node) => {
                 CurlAnswer::unknown_member(node)
@@ -52,7 +52,7 @@ impl RealStore {
                 self.cluster.request(Operation::Change(Change::Add(node)), None).await
             }
             Route::List(listing) => self.cluster.list(listing).await,
-            Route::Watch(watch) => self.cluster.watch(watch).await,
+            Route::Watch(watch) => return Reply::Shared(self.cluster.watch(watch).await),
             Route::Cluster => journal.with_cluster(cluster_status),
             Route::Repair => {
                 CurlAnswer::new(501, "/repair only works with the built-in cluster".to_string())
@@ -62,7 +62,8 @@ impl RealStore {
                 Ok(()) => CurlAnswer::healthy(None),
                 Err(unhealthy) => unhealthy,
             },
-        }
+        };
+        response.into()
     }
 }
 
@@ -77,7 +78,7 @@ impl Store for RealStore {
                 ))
                 .into();
             };
-            return self.clone().execute(route).await.into();
+            return self.clone().execute(route).await;
         }
 
         let Ok(permit) = Arc::clone(&self.request_permits).try_acquire_owned() else {
@@ -90,7 +91,7 @@ impl Store for RealStore {
             let _permit = permit;
             execution.await
         });
-        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string())).into()
+        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()).into())
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use kvorum_determinism::time::Duration as Wait;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Key, Revision};
-use kvorum_script::{CurlAnswer, Listing, Watch, WatchTarget};
+use kvorum_script::{CurlAnswer, Watch, WatchTarget, WatchedPrefix};
 use serde_json::Value;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -89,12 +89,12 @@ impl Client {
 
     async fn watch_prefix(
         &self,
-        prefix: &str,
+        prefix: &WatchedPrefix,
         seen: Option<Revision>,
         wait: Wait,
     ) -> Result<Arc<CurlAnswer>, ClientError> {
         let deadline = deadline_after(wait);
-        let range = range_under(prefix);
+        let range = range_under(&prefix.text);
 
         let (response, member) = self.read_for_watcher(&start_of(&range), None).await?;
         let current = store_revision(&response);
@@ -105,7 +105,7 @@ impl Client {
             self.wait_for_change(&range, seen, member, deadline).await;
         }
 
-        let listing = Listing::entries_under(prefix);
+        let listing = prefix.listing();
         let list = || async {
             let _turn = self.watcher_turn().await?;
             self.watchers.responses.share(self.list(&listing).await?)
