@@ -10,6 +10,7 @@
 use std::ops::Range;
 
 use kvorum_determinism::time::RealTime;
+use kvorum_raft::Rule;
 
 use crate::formats::Archive;
 use crate::history::Program;
@@ -40,6 +41,8 @@ pub struct Coordinator {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Status {
     pub phase: SearchPhase,
+    /// The rules that the search changed from their defaults. The user may have switched them since.
+    pub switched: Vec<Rule>,
     /// The number of workers that the search started with.
     pub workers: u64,
     pub runs: u64,
@@ -137,7 +140,12 @@ impl Coordinator {
     ) -> Vec<(WorkerId, Shard)> {
         self.searches_started += 1;
         self.last_search = Some(search.clone());
-        self.status = Status { phase: SearchPhase::Searching, workers, ..Status::default() };
+        self.status = Status {
+            phase: SearchPhase::Searching,
+            switched: search.switched.clone(),
+            workers,
+            ..Status::default()
+        };
         self.phase_started_at = now;
         self.active_workers.clear();
 

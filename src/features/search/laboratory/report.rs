@@ -1,9 +1,11 @@
 //! Reports a search's progress and its result.
 
 use kvorum_determinism::text::counts::{counted, grouped};
+use kvorum_determinism::text::lists::and_list;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::{SearchHit, Size};
+use kvorum_raft::Rule;
 use kvorum_render::format::clock::clock_text;
 use yew::{Callback, Html, MouseEvent, html};
 
@@ -46,17 +48,18 @@ pub(super) fn short_status(status: &Status) -> String {
 
 fn full_status(status: &Status) -> String {
     let runs = counted(status.runs, "run", "runs");
+    let rules = describe_rules(&status.switched);
     match &status.phase {
         SearchPhase::Searching => "Searching…".to_string(),
         SearchPhase::Shrinking(seed, Some(size)) => {
             format!("Seed {seed} fails. Shrinking the run ({})…", describe_size(size))
         }
-        SearchPhase::Found(hit) => describe_hit(hit, status),
+        SearchPhase::Found(hit) => format!("{rules} {}", describe_hit(hit, status)),
         SearchPhase::Over => format!(
-            "No violations found in {runs}. That doesn't prove the rules are safe, because other \
-             seeds, more runs, or different faults may still find one."
+            "{rules} No violations found in {runs}. That doesn't prove the rules are safe, because \
+             other seeds, more runs, or different faults may still find one."
         ),
-        SearchPhase::Stopped(None) => format!("Stopped after {runs} with no violations."),
+        SearchPhase::Stopped(None) => format!("{rules} Stopped after {runs} with no violations."),
         SearchPhase::Stopped(Some(seed)) => format!(
             "Stopped while shrinking the failing run for seed {seed}. To try it again, enter seed \
              {seed} under “Search options” and click “Find a failure”."
@@ -65,6 +68,19 @@ fn full_status(status: &Status) -> String {
             short_status(status)
         }
     }
+}
+
+/// Says which rules a result is about, because it stays on screen while the user switches them.
+fn describe_rules(switched: &[Rule]) -> String {
+    if switched.is_empty() {
+        return "This search used Raft's standard rules.".to_string();
+    }
+
+    let changed = Rule::TABLE.iter().filter(|info| switched.contains(&info.rule));
+    let states = changed.map(|info| {
+        format!("{} {}", info.name, if info.rule.on_by_default() { "off" } else { "on" })
+    });
+    format!("This search ran with {}.", and_list(states))
 }
 
 fn describe_hit(hit: &SearchHit, status: &Status) -> String {
@@ -112,4 +128,24 @@ fn statistics(status: &Status) -> String {
 fn seconds(duration: RealTime) -> String {
     let tenths = duration.subsec_millis() / 100;
     format!("{}.{tenths} s", grouped(duration.as_secs()))
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::search::coordinator::Coordinator;
+    use kvorum_playground::search::shard::Search;
+
+    use super::*;
+
+    #[test]
+    fn a_result_names_the_rules_that_were_searched() {
+        let mut coordinator = Coordinator::default();
+        let search = Search { switched: vec![Rule::PreVote], ..Search::default() };
+        coordinator.begin(&search, 0..1, 1, RealTime::ZERO);
+
+        let status = Status { phase: SearchPhase::Over, ..coordinator.status().clone() };
+
+        let text = full_status(&status);
+        assert!(text.starts_with("This search ran with prevote off. No violations"), "{text}");
+    }
 }
