@@ -359,6 +359,15 @@ fn bob_sees_balances(stage: &Stage<'_>) -> bool {
         && stage.is_right(stage.bob)
 }
 
+/// Keeps a step from stopping while Bob's card still has the old balances. It doesn't wait for a
+/// Bob who has been stopped or cut off.
+fn once_bob_has_looked(stage: &Stage<'_>, telling: Telling) -> Telling {
+    let is_reading = stage.bob.status == Status::Running
+        && matches!(stage.bob.routine, Some(Routine::Watch { .. }))
+        && !stage.cluster.network().has_cut_clients();
+    Telling { is_pictured: !is_reading || stage.is_right(stage.bob), ..telling }
+}
+
 fn accounts_are_ready(stage: &Stage<'_>) -> Option<Telling> {
     balances(stage, "100", "0")?;
     require(is_set_up(stage) && stage.is_idle(stage.ada) && bob_sees_balances(stage))?;
@@ -375,7 +384,7 @@ fn first_write_is_half(stage: &Stage<'_>) -> Option<Telling> {
 
     let text = "Ada's first write took 50 from `checking`. It takes a second write to add that to \
         `savings`.";
-    Some(Telling::new(text, &[stage.ada]).at_entry(revision))
+    Some(once_bob_has_looked(stage, Telling::new(text, &[stage.ada]).at_entry(revision)))
 }
 
 fn money_is_gone(stage: &Stage<'_>) -> Option<Telling> {
@@ -406,7 +415,7 @@ fn first_write_is_whole(stage: &Stage<'_>) -> Option<Telling> {
         "Ada's first write is the whole transfer. Entry {revision} changed both accounts, so there \
          was no moment in between."
     );
-    Some(Telling::new(text, &[stage.ada]).at_entry(revision))
+    Some(once_bob_has_looked(stage, Telling::new(text, &[stage.ada]).at_entry(revision)))
 }
 
 fn money_is_safe(stage: &Stage<'_>) -> Option<Telling> {

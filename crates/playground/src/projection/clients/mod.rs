@@ -133,6 +133,12 @@ fn activity_view(actor: &Actor, request: Option<&ActorRequest<'_>>) -> Option<Ac
             let state = format!("waiting for {}", request.target);
             waiting(operation_label(&request.trace.operation), &state)
         }
+        // A watcher of two keys doesn't believe a response until it has checked the other key.
+        (Status::Running, None)
+            if matches!(actor.routine, Some(Routine::Watch { other: Some(_), .. })) =>
+        {
+            waiting(String::new(), "Reading both keys")
+        }
         (_, None) => {
             let view = response_view(actor.last_response.as_ref()?);
             Some(match revision_for_condition(actor) {

@@ -89,6 +89,20 @@ impl Viewer {
 }
 
 #[test]
+fn the_watcher_of_a_transfer_is_up_to_date_whenever_a_step_stops() {
+    for (nodes, seed) in [(1, 1), (3, 1), (5, 1)] {
+        let mut viewer = Viewer::of_story(Demonstration::HalfTransfer, nodes, seed);
+
+        for number in 2..=viewer.page().count {
+            viewer.page_down_to(number);
+
+            let bob = viewer.playground.view().clients.remove(1);
+            assert!(bob.belief.as_ref().unwrap().is_true, "step {number}: {bob:?}");
+        }
+    }
+}
+
+#[test]
 fn page_down_alone_shows_each_failure_and_its_cure() {
     use BeatKind::{
         Conflict, Fenced, HalfTransfer, HalfTransferSeen, LateWrite, LockExpired, LostUpdate,

@@ -277,6 +277,10 @@ fn is_activity_true(card: &ClientView, facts: &Facts<'_>) -> bool {
 
     match activity.tone {
         Tone::Waiting if activity.state == "Not renewing" => facts.is(name, "paused"),
+        Tone::Waiting if activity.state == "Reading both keys" => {
+            facts.is(name, "running")
+                && card.routine.as_deref() == Some("Watches checking and savings")
+        }
         Tone::Waiting => facts.playground.cluster().actor_requests(card.id).next().is_some(),
         Tone::Failure if activity.state == "no reply" => true,
         Tone::Failure => check! { &activity.state;
