@@ -28,7 +28,7 @@ pub(crate) fn fence_request(fact: &FactKind, mut sentence: String) -> String {
         Some(Answer::Value(value)) => value.as_ref(),
         _ => operation.command().and_then(|command| command.basic()?.new_value),
     };
-    let key = operation.key().map(ToString::to_string).unwrap_or_default();
+    let key = operation.key().map(|key| key.shown().to_string()).unwrap_or_default();
     let pair = value.map(|value| format!("{key} = {}", Word(value.as_str()))).unwrap_or_default();
 
     for quoted in [format!("{operation:#}"), pair, key] {

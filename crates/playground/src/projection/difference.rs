@@ -9,6 +9,7 @@
 mod programs;
 
 use kvorum_determinism::sorted::SortedSet;
+use kvorum_raft::store::ShownKey;
 use kvorum_raft::{Index, Log, NodeId, Term, count};
 use kvorum_sim::cluster::{Cluster, Machine, what as describe_payload};
 
@@ -223,8 +224,8 @@ fn list_values(store: Option<&StoreEntries>, keys: &[&str]) -> String {
     }
 
     let lines = keys.iter().map(|key| match look_up(store, key) {
-        Some(value) => truncate_excerpt(format!("{key} = {value}")),
-        None => truncate_excerpt(format!("{key} not set")),
+        Some(value) => truncate_excerpt(format!("{} = {value}", ShownKey(key))),
+        None => truncate_excerpt(format!("{} not set", ShownKey(key))),
     });
     join_truncated(lines.take(MAX_ROW_ITEMS), keys.len() as u64)
 }

@@ -3,7 +3,7 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{ClientId, Command, Outcome, Revision};
+use kvorum_raft::store::{ClientId, Command, Outcome, Revision, ShownKey};
 use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
 use crate::director::is_waiting_watch;
@@ -316,7 +316,7 @@ fn brief_result(request: &RequestTrace, response: &Answer) -> String {
 /// Formats a write the way that a client's box shows it, such as `set city = Oslo`.
 fn describe_set(key: &str, value: &str) -> String {
     let value = if value.is_empty() { "\"\"" } else { value };
-    excerpt(&format_args!("set {key} = {value}"), MAX_EXCERPT_CHARS)
+    excerpt(&format_args!("set {} = {value}", ShownKey(key)), MAX_EXCERPT_CHARS)
 }
 
 fn response_view(response: &Answer) -> AnswerView {

@@ -74,7 +74,7 @@ fn changes_label(command: &Command) -> String {
 }
 
 /// Whether a write creates one key with a lifetime, provided that the key is missing.
-fn takes_lock(txn: &Txn) -> bool {
+pub(crate) fn takes_lock(txn: &Txn) -> bool {
     let ([condition], [change]) = (txn.conditions(), txn.changes()) else { return false };
     condition.key == change.key
         && condition.expected == Expected::Revision(Revision::MISSING)
@@ -144,8 +144,8 @@ fn expected_label(expected: &Expected) -> String {
     }
 }
 
-pub(crate) fn key_label(key: &Key) -> String {
-    excerpt(key, MAX_WORD_CHARS)
+pub fn key_label(key: &Key) -> String {
+    excerpt(&key.shown(), MAX_WORD_CHARS)
 }
 
 pub(crate) fn value_label(value: &Value) -> String {

@@ -32,7 +32,7 @@ pub use basic::BasicCommand;
 pub use clients::{ClientId, Request, Seq, SessionId, Stamp};
 pub use command::{Command, Expiry, Outcome};
 pub use entry::{Lifetime, Revision, Stored, Ttl, TtlClock};
-pub use quoted::{Quoted, Word};
+pub use quoted::{Quoted, ShownKey, Word};
 pub use shared::SharedExecutions;
 pub use snapshot::{SnapshotError, with_entries};
 pub use text::{Key, LimitError, Value};

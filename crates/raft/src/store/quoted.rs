@@ -51,6 +51,31 @@ fn attaches_to(base: char, mark: char) -> bool {
     }
 }
 
+/// Displays a key for people to read. It's quoted if it could otherwise be taken for another key,
+/// such as `"city "` for `city`.
+#[derive(Clone, Copy, Debug)]
+pub struct ShownKey<'a>(pub &'a str);
+
+impl fmt::Display for ShownKey<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if has_hidden_difference(self.0) { Quoted(self.0).fmt(f) } else { f.write_str(self.0) }
+    }
+}
+
+fn has_hidden_difference(key: &str) -> bool {
+    // Without the check for a quote, a key could imitate the quoted form of another.
+    if key.starts_with([' ', '"']) || key.ends_with(' ') || key.contains("  ") {
+        return true;
+    }
+
+    // A keyboard types `é` as one character, which looks the same as `e` followed by an accent.
+    let previous_chars = std::iter::once(None).chain(key.chars().map(Some));
+    key.chars().zip(previous_chars).any(|(c, previous)| {
+        let base = previous.filter(|base| !base.is_ascii());
+        !matches!(c, '"' | '\\') && needs_escape(c, base)
+    })
+}
+
 /// Displays a string as a single word of a script, adding quotes and escapes if it needs them.
 pub struct Word<'a>(pub &'a str);
 
@@ -115,6 +140,17 @@ mod tests {
     fn invisible_characters_are_escaped_as_in_debug_output() {
         for text in ["a\u{200d}b", "\u{301}", "é\u{202e}", "a\n\u{301}\"\\\0"] {
             assert_eq!(Quoted(text).to_string(), format!("{text:?}"));
+        }
+    }
+
+    #[test]
+    fn a_key_is_quoted_only_if_it_could_be_taken_for_another() {
+        for plain in ["city", "old town", "Zürich", "हिन्दी", "C:\\temp", "it's", "👩\u{200d}💻"]
+        {
+            assert_eq!(ShownKey(plain).to_string(), plain);
+        }
+        for hidden in ["a ", " a", "a  b", "a\tb", "a\u{a0}b", "a\u{200b}", "e\u{301}", "\"a \""] {
+            assert_eq!(ShownKey(hidden).to_string(), Quoted(hidden).to_string());
         }
     }
 }

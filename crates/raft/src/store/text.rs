@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::ShownKey;
+
 /// A key: 1 to 256 bytes of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key(#[serde(deserialize_with = "deserialize_text")] pub(super) Arc<str>);
@@ -68,6 +70,13 @@ impl Value {
 
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+}
+
+impl Key {
+    /// The key as sentences and labels show it. `Display` writes the exact text instead.
+    pub fn shown(&self) -> ShownKey<'_> {
+        ShownKey(self.as_str())
     }
 }
 

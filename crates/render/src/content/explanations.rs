@@ -102,7 +102,7 @@ pub fn timer(node: &NodeView) -> String {
 
 /// Explains the value that a node has applied, and whether it's out of date.
 pub fn applied(node: &NodeView, row: &KeyRow) -> String {
-    let (id, key) = (node.id, &row.key);
+    let (id, key) = (node.id, &row.shown_key());
     let content = row
         .applied
         .as_ref()
@@ -127,7 +127,7 @@ pub fn applied(node: &NodeView, row: &KeyRow) -> String {
 /// Explains the value that's in a node's log but not yet in its store, if the row has one.
 pub fn waiting(node: &NodeView, row: &KeyRow) -> Option<String> {
     let ((index, _), value) = row.waiting.as_ref()?;
-    let (id, key) = (node.id, &row.key);
+    let (id, key) = (node.id, &row.shown_key());
     let write =
         code(&value.as_ref().map_or(format!("delete {key}"), |value| format!("{key} = {value}")));
     Some(format!(

@@ -18,7 +18,7 @@ pub(super) fn general_label(command: &Command) -> Option<String> {
         return None;
     }
 
-    let key = operand(command.key().as_str());
+    let key = operand(&command.key().shown().to_string());
     Some(match (command.txn(), command.expiries()) {
         (Some(txn), _) => txn_label(txn),
         (None, []) => format!("renew {key}"),
@@ -47,7 +47,7 @@ fn txn_label(txn: &Txn) -> String {
 }
 
 fn change_label(change: &KeyChange) -> String {
-    let key = operand(change.key.as_str());
+    let key = operand(&change.key.shown().to_string());
     match &change.value {
         Some(value) => format!("{key}={}", operand(value.as_str())),
         None => format!("delete {key}"),

@@ -2,6 +2,7 @@
 
 use kvorum_playground::view::{EntryText, MessageContent, MessageFacts, Shape, reply_label};
 use kvorum_raft::Payload;
+use kvorum_raft::store::ShownKey;
 use kvorum_sim::cluster::Operation;
 
 use super::general_labels::general_label;
@@ -139,11 +140,14 @@ fn of_request(operation: &Operation) -> String {
 }
 
 pub(super) fn describe_read(key: &str) -> String {
-    format!("get {}", truncate_to_columns(key, MAX_DATA_CHARS - "get ".len()))
+    format!(
+        "get {}",
+        truncate_to_columns(&ShownKey(key).to_string(), MAX_DATA_CHARS - "get ".len())
+    )
 }
 
 pub(super) fn describe_write(write: &Write) -> String {
-    let key = truncate_to_columns(&write.key, MAX_KEY_CHARS);
+    let key = truncate_to_columns(&ShownKey(&write.key).to_string(), MAX_KEY_CHARS);
     let room = MAX_DATA_CHARS.saturating_sub(columns(&key) + " = ".len());
     match &write.value {
         Some(value) => format!("{key} = {}", truncate_to_columns(value, room)),

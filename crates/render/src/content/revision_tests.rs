@@ -5,9 +5,10 @@ use kvorum_playground::view::NodeView;
 use kvorum_raft::store::Revision;
 
 use super::general_labels::general_label;
+use super::labels::describe_write;
 use super::table::{Cell, Query, Row, table};
 use super::tests::Run;
-use super::write::command_in;
+use super::write::{Write, command_in};
 
 fn data_rows(run: &Run) -> Vec<Row> {
     let view = run.0.view();
@@ -74,4 +75,17 @@ fn entries_with_revisions_and_lifetimes_have_short_labels() {
     let expected =
         ["a=1 if new for 300ms", "renew a", "txn b=2 delete c", "delete b if #4", "a expires"];
     assert_eq!(labels, expected);
+}
+
+#[test]
+fn labels_quote_a_key_with_a_hidden_difference() {
+    let mut run = Run::with_leader_n1(1);
+    run.complete_request(r#"set "a " 1"#);
+    run.complete_request(r#"set "a " 2 ttl 5s"#);
+
+    let view = run.0.view();
+    let commands: Vec<_> = view.nodes[0].log.iter().filter_map(|it| command_in(&it.what)).collect();
+
+    assert_eq!(describe_write(&Write::of(&commands[0]).unwrap()), r#""a " = 1"#);
+    assert_eq!(general_label(&commands[1]).unwrap(), r#""a "=2 for 5s"#);
 }

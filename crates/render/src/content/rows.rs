@@ -10,7 +10,7 @@ use kvorum_playground::projection::values::readable_value;
 use kvorum_playground::view::{
     CommittedData, EntryView, NodeView, Part, RequestTraceView, Safety, Status,
 };
-use kvorum_raft::store::Key;
+use kvorum_raft::store::{Key, ShownKey};
 
 use super::is_built_in;
 use super::waiting::{Known, waiting_writes};
@@ -66,6 +66,13 @@ pub struct KeyRow {
     pub is_waiting_in_memory: bool,
     /// The revision of the applied value, if the key expires. That's a lock's fencing token.
     pub expiring_revision: Option<u64>,
+}
+
+impl KeyRow {
+    /// The key as the card shows it.
+    pub fn shown_key(&self) -> String {
+        ShownKey(&self.key).to_string()
+    }
 }
 
 /// The part of a node's store that its card shows.

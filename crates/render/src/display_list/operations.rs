@@ -59,7 +59,7 @@ impl OperationsPainter<'_> {
 
         let (color, suffix) =
             if unorderable.is_empty() { (Color::Ink, "") } else { (Color::Fault, " ✕ no order") };
-        let title = format!("{}{suffix}", shortened(&history.key));
+        let title = format!("{}{suffix}", shortened(&history.shown_key()));
         list.text((LEFT + 2.0, top + TITLE / 2.0), title, Font::Name(Align::Left), color);
 
         let is_wrong = |index: usize| {

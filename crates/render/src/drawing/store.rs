@@ -33,15 +33,16 @@ pub(super) fn draw_row(
 ) {
     let style = TextStyle::sans(font_size);
     let right = left + width;
-    let shorten =
-        |text, room: f64| truncate_to_columns(text, (room / style.char_width()).max(2.0) as usize);
+    let shorten = |text: &str, room: f64| {
+        truncate_to_columns(text, (room / style.char_width()).max(2.0) as usize)
+    };
     let width_of = |text: &str| columns(text) as f64 * style.char_width();
 
     let values = values(row);
     if has_key {
         let values_width: f64 =
             values.iter().map(|(value, _)| width_of(value) + 2.0 * (VALUE_PADDING + GAP)).sum();
-        let key = shorten(&row.key, (width - values_width).max(width * MIN_KEY_SHARE));
+        let key = shorten(&row.shown_key(), (width - values_width).max(width * MIN_KEY_SHARE));
         svg.text((left, top + font_size + 0.5), style, svg.colors.get("ink-faint"), &key);
         left += width_of(&key) + GAP;
     }

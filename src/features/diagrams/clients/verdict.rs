@@ -79,7 +79,7 @@ fn headline(operations: &Operations, stale_count: usize, skipped_count: usize) -
     let undecided =
         operations.keys.iter().filter(|history| history.status == OperationStatus::Undecided);
     let undecided_keys: Vec<String> =
-        undecided.map(|history| format!("`{}`", history.key)).collect();
+        undecided.map(|history| format!("`{}`", history.shown_key())).collect();
     if !undecided_keys.is_empty() {
         let verdict = format!(
             "There were too many concurrent operations on {} to check every possible order.",
@@ -122,7 +122,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory) -> Option<Html> {
     let OperationStatus::Contradictory { bars, .. } = &history.status else { return None };
     let bars: Vec<&Bar> = bars.iter().map(|index| &history.bars[*index]).collect();
 
-    let key = &history.key;
+    let key = history.shown_key();
     let problem = match bars.len() {
         1 => "this operation is impossible on its own".to_string(),
         count => format!(

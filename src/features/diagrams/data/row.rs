@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvorum_playground::Input;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
+use kvorum_raft::store::{ClientId, Command, Key, LimitError, ShownKey, Value};
 use kvorum_render::content::Staleness;
 use kvorum_render::content::table::{Cell, Row};
 use kvorum_script::Question;
@@ -58,10 +58,11 @@ pub(super) fn DataRow(props: &Props) -> Html {
     let value_cells =
         props.nodes.iter().zip(cells).map(|(node, cell)| value_cell(props, *node, cell));
     let form = Key::new(key.as_str()).ok().map(|key| request_form(props, &key, &draft, &row_ref));
+    let shown_key = ShownKey(key).to_string();
 
     html! {
         <tr ref={row_ref.clone()} data-marked={props.is_marked.then_some("")}>
-            <th scope="row" translate="no" dir="auto" title={key.clone()}>{ key }</th>
+            <th scope="row" translate="no" dir="auto" title={shown_key.clone()}>{ shown_key }</th>
             { for value_cells }
             if props.has_revisions { { revision_cell(&props.row) } }
             <td>{ form }</td>
@@ -91,7 +92,7 @@ fn value_cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
         waiting.as_ref().map(|text| store_value(text.as_deref(), "waiting", "not committed here"));
 
     let key = props.row.key.clone();
-    let description = format!("Why does {key} have this value on {node}?");
+    let description = format!("Why does {} have this value on {node}?", ShownKey(&key));
     let onclick = props
         .session
         .sender()

@@ -28,6 +28,7 @@ pub(crate) enum Claim {
     InTerm(NodeId, Term),
     /// The node is running and can exchange messages with a majority.
     ReachesMajority(NodeId),
+    LacksMajority(NodeId),
     /// No leader can reach a majority.
     Leaderless,
     /// No running node knows of a later commit than this one does.
@@ -83,6 +84,7 @@ impl Claim {
             Self::ReachesMajority(id) => cluster
                 .running_nodes()
                 .any(|node| node.id() == id && quorum::has_majority(cluster, node)),
+            Self::LacksMajority(id) => !Self::ReachesMajority(id).holds(cluster),
             Self::Leaderless => quorum::working_leader(cluster).is_none(),
             Self::UpToDate(node) => {
                 let commit_index =

@@ -94,12 +94,12 @@ fn goal(routine: &Routine) -> String {
         Routine::Increment { key, times, retries } => {
             let times = if *times > 1 { format!(" {times} times") } else { String::new() };
             let how = if *retries { ", retrying if it changes in between" } else { "" };
-            format!("add 1 to {}{times}{how}", code(key))
+            format!("add 1 to {}{times}{how}", code(&key.shown()))
         }
-        Routine::Lock { key, .. } => format!("take {}", code(key)),
-        Routine::Watch { key, other: None } => format!("watch {}", code(key)),
+        Routine::Lock { key, .. } => format!("take {}", code(&key.shown())),
+        Routine::Watch { key, other: None } => format!("watch {}", code(&key.shown())),
         Routine::Watch { key, other: Some(other) } => {
-            format!("watch {} and {}", code(key), code(other))
+            format!("watch {} and {}", code(&key.shown()), code(&other.shown()))
         }
         Routine::Transfer { from, to, amount, is_atomic } => {
             format!("move {}", describe_movement(*amount, from, to, *is_atomic))
@@ -142,7 +142,7 @@ fn caption_for_anomaly(
             BeatKind::Fenced,
             format!(
                 "{name}'s write carried the old token #{token}, so the store rejected it and left {} alone.",
-                code(key)
+                code(&key.shown())
             ),
         ),
         Anomaly::HalfTransfer(transfer) => {
@@ -164,8 +164,8 @@ fn caption_for_half_transfer(
 ) -> Beat {
     let text = format!(
         "{opening} {amount} from {}, but {} hasn't received it.",
-        code(&from.key),
-        code(&to.key)
+        code(&from.key.shown()),
+        code(&to.key.shown())
     );
     let mut beat = beat(BeatKind::HalfTransfer, client, text);
     beat.subject.add_committed(index.get());
@@ -213,7 +213,10 @@ fn caption_for_belief(
             let next = read.saturating_add(1);
             (
                 ClientRead,
-                format!("{name} read {read} from {}, so the value to write is {next}.", code(key)),
+                format!(
+                    "{name} read {read} from {}, so the value to write is {next}.",
+                    code(&key.shown())
+                ),
             )
         }
         Belief::Incremented { key, read } => {
@@ -225,14 +228,17 @@ fn caption_for_belief(
             let next = read.saturating_add(1);
             (
                 ClientWrote,
-                format!("{name} read {read} and wrote {}.", code(&format_args!("{key} = {next}"))),
+                format!(
+                    "{name} read {read} and wrote {}.",
+                    code(&format_args!("{} = {next}", key.shown()))
+                ),
             )
         }
         Belief::Conflict { key } => (
             Conflict,
             format!(
                 "{} changed after {name} read it, so the store rejected the write. {name} has to read again.",
-                code(key)
+                code(&key.shown())
             ),
         ),
 
@@ -245,7 +251,7 @@ fn caption_for_belief(
         Belief::LostLock { lock, token } => {
             (Lock, format!("{name} {}", describe_loss(lock, *token)))
         }
-        Belief::Released { lock } => (Lock, format!("{name} released {}.", code(lock))),
+        Belief::Released { lock } => (Lock, format!("{name} released {}.", code(&lock.shown()))),
 
         Belief::Sees(readings) => return Some(caption_for_sight(cluster, actor, readings)),
         Belief::Balances(transfer) => {
@@ -265,47 +271,48 @@ fn caption_for_belief(
 
         Belief::Unsure { key } => (
             BeatKind::Event,
-            format!("{name} can't tell whether the write to {} took effect.", code(key)),
+            format!("{name} can't tell whether the write to {} took effect.", code(&key.shown())),
         ),
         Belief::NotANumber { key } => (
             BeatKind::Event,
-            format!("{name} stopped, because {} wasn't a whole number.", code(key)),
+            format!("{name} stopped, because {} wasn't a whole number.", code(&key.shown())),
         ),
     };
     Some(beat(kind, actor.id, text))
 }
 
 fn describe_taking(lock: &Key, token: Revision) -> String {
-    format!("took {}. The index of that entry, #{token}, is the token.", code(lock))
+    format!("took {}. The index of that entry, #{token}, is the token.", code(&lock.shown()))
 }
 
 fn describe_waiting(lock: &Key, holder: &Value) -> String {
     format!(
         "found {} held by {}, and has to wait for it to change.",
-        code(lock),
+        code(&lock.shown()),
         value_label(holder)
     )
 }
 
 fn describe_loss(lock: &Key, token: Revision) -> String {
-    format!("has found out that the token #{token} for {} is no longer valid.", code(lock))
+    format!("has found out that the token #{token} for {} is no longer valid.", code(&lock.shown()))
 }
 
 fn describe_balances(Transfer { from, to, .. }: &Transfer) -> String {
-    let [from, to] = [from, to].map(|it| code(&format_args!("{} = {}", it.key, it.balance)));
+    let [from, to] =
+        [from, to].map(|it| code(&format_args!("{} = {}", it.key.shown(), it.balance)));
     format!("the balances {from} and {to}")
 }
 
 fn describe_movement(amount: u32, from: &Key, to: &Key, is_atomic: bool) -> String {
     let how = if is_atomic { "one transaction" } else { "two separate writes" };
-    format!("{amount} from {} to {} in {how}", code(from), code(to))
+    format!("{amount} from {} to {} in {how}", code(&from.shown()), code(&to.shown()))
 }
 
 /// The caption for what a watcher has seen, which may be the middle of another client's transfer.
 fn caption_for_sight(cluster: &Cluster, watcher: &Actor, readings: &[Reading]) -> Beat {
     let describe = |reading: &Reading| match &reading.value {
         Some(value) => pair_label(&reading.key, value),
-        None => format!("no {}", code(&reading.key)),
+        None => format!("no {}", code(&reading.key.shown())),
     };
     let sight = readings.iter().map(describe).collect::<Vec<_>>().join(" and ");
 
@@ -337,8 +344,11 @@ pub(super) fn caption_for_expiry(cluster: &Cluster, operation: &Operation) -> Op
     })?;
 
     let paused = if actor.status == Status::Paused { "is paused and " } else { "" };
-    let text =
-        format!("{} has expired, but {} {paused}doesn't know that.", code(&expiry.key), actor.name);
+    let text = format!(
+        "{} has expired, but {} {paused}doesn't know that.",
+        code(&expiry.key.shown()),
+        actor.name
+    );
     let mut beat = beat(BeatKind::LockExpired, actor.id, text);
 
     let is_this_expiry = |request: &Request| request.command.expiries().contains(expiry);
@@ -362,7 +372,7 @@ pub(super) fn caption_if_lock_drains(cluster: &Cluster, leader: NodeId) -> Optio
         "{} is {} and can't renew {}, so the lock is running out.",
         actor.name,
         status_word(actor.status),
-        code(lock)
+        code(&lock.shown())
     );
     Some(
         beat(BeatKind::LockDraining, actor.id, text)

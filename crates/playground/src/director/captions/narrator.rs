@@ -391,10 +391,21 @@ fn caption_for_lost_quorum(cluster: &Cluster, node: NodeId) -> Option<Beat> {
         return None;
     }
 
-    let text = format!(
-        "{node} hasn't heard from a majority, so it steps down. This rule is called check-quorum."
-    );
-    Some(Beat::new(BeatKind::SteppedDown, Some(node), text).claiming(Claim::IsNotLeader(node)))
+    // The network may have healed just too late to save the leader.
+    let beat = if Claim::ReachesMajority(node).holds(cluster) {
+        let text = format!(
+            "{node} didn't hear from a majority in time, so it stepped down. This rule is called \
+             check-quorum."
+        );
+        Beat::new(BeatKind::SteppedDown, Some(node), text)
+    } else {
+        let text = format!(
+            "{node} hasn't heard from a majority, so it steps down. This rule is called \
+             check-quorum."
+        );
+        Beat::new(BeatKind::SteppedDown, Some(node), text).claiming(Claim::LacksMajority(node))
+    };
+    Some(beat.claiming(Claim::IsNotLeader(node)))
 }
 
 /// The caption for a leader that has stepped down after seeing a higher term.

@@ -24,7 +24,7 @@ pub(crate) fn operation_label(operation: &Operation) -> String {
 
 /// Formats a key and its value for use in a caption, as in `` `city = Oslo` ``.
 pub(crate) fn pair_label(key: &Key, value: &Value) -> String {
-    code(&format_args!("{key} = {}", Word(value.as_str())))
+    code(&format_args!("{} = {}", key.shown(), Word(value.as_str())))
 }
 
 /// Formats a request for use in a caption. The client is named unless it's the user's own.
@@ -365,7 +365,11 @@ fn caption_if_retrying(cluster: &Cluster, request: &RequestTrace, target: NodeId
         "will try again".to_string()
     } else if let Some(Redirect { from, to: Some(to) }) = current_redirect(cluster, request) {
         mentioned_nodes.extend([from, to]);
-        format!("tries {from}, which redirects it to {to}")
+        if from == failed_node {
+            format!("tries it again and is redirected to {to}")
+        } else {
+            format!("tries {from}, which redirects it to {to}")
+        }
     } else if target == failed_node {
         "tries it again".to_string()
     } else {

@@ -329,6 +329,11 @@ impl LinearizationResults {
 }
 
 impl KeyHistory {
+    /// The key as the chart shows it.
+    pub fn shown_key(&self) -> String {
+        kvorum_raft::store::ShownKey(&self.key).to_string()
+    }
+
     /// Lays out one key's bars in rows, and marks where each operation could have taken effect.
     fn new(key: &Key, mut bars: Vec<Bar>, results: &LinearizationResults, now: Time) -> Self {
         bars.sort_by_key(|bar| (bar.began, bar.id));

@@ -357,7 +357,7 @@ fn describe_step(event: &ReplayEvent, step: &ProgramStep, changed_fields: &[Arc<
             format!("{node} receives `{name}` from {from}{origin}")
         }
         program::Event::Request { wanted: ClientOp::Read(key), .. } => {
-            format!("{node} receives `get {key}`")
+            format!("{node} receives `get {}`", key.shown())
         }
         program::Event::Request { wanted: ClientOp::Write(command), .. } => {
             format!("{node} receives `{command}`")

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::store::Key;
+use kvorum_raft::store::{Key, ShownKey};
 use kvorum_raft::{Index, Node, NodeId, SimulationVersion};
 use kvorum_script::Question;
 use kvorum_script::recording::replay::{Move, next_move};
@@ -319,10 +319,10 @@ fn explain_missing_cause(
         Question::Commit(_) => explain_missing_commit(cluster, machine),
         Question::Entry(_, index) => format!("{id}'s log doesn't contain entry {index}."),
         Question::Key(_, key) if machine.program().is_some() => {
-            format!("{id} hasn't stored the key {key} since it started.")
+            format!("{id} hasn't stored the key {} since it started.", ShownKey(key))
         }
         Question::Key(_, key) => {
-            format!("{id} hasn't applied any changes to {key} since it started.")
+            format!("{id} hasn't applied any changes to {} since it started.", ShownKey(key))
         }
         _ => "There's nothing to explain.".to_string(),
     }

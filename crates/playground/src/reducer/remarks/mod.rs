@@ -151,10 +151,10 @@ fn describe_request(operation: &Operation) -> Option<String> {
         Operation::Write(command) if command.is_conditional() => None,
         Operation::Write(command) => Some(match command.basic()?.new_value {
             Some(_) => format!("writing {}", operation_label(operation)),
-            None => format!("deleting {}", code(command.key())),
+            None => format!("deleting {}", code(&command.key().shown())),
         }),
-        Operation::Read { key, .. } => Some(format!("reading {}", code(key))),
-        Operation::Watch { key, .. } => Some(format!("watching {}", code(key))),
+        Operation::Read { key, .. } => Some(format!("reading {}", code(&key.shown()))),
+        Operation::Watch { key, .. } => Some(format!("watching {}", code(&key.shown()))),
         Operation::Change(_) => None,
     }
 }

@@ -2,6 +2,7 @@
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{EntryText, EntryView, NodeView};
+use kvorum_raft::store::ShownKey;
 use kvorum_raft::{Config, NodeId, Payload};
 
 use crate::content::general_labels::general_label;
@@ -72,6 +73,7 @@ fn write_label(entry: &EntryText) -> String {
         let general = command_in(entry).and_then(|command| general_label(&command));
         return truncated(general.unwrap_or_else(|| entry.to_string()));
     };
+    let key = ShownKey(&key).to_string();
     let Some(value) = value else { return truncated(format!("delete {key}")) };
 
     let key = operand(&key);

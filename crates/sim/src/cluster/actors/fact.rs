@@ -116,7 +116,11 @@ fn write_action(f: &mut fmt::Formatter<'_>, name: &ActorName, action: &ActorActi
         ActorAction::Write(LockedWrite { key, value, is_fenced }) => {
             let token = if *is_fenced { "with" } else { "without" };
             let value = Word(value.as_str());
-            write!(f, "{name} will write `{key} = {value}`, {token} the lock's token.")
+            write!(
+                f,
+                "{name} will write `{key} = {value}`, {token} the lock's token.",
+                key = key.shown()
+            )
         }
         ActorAction::Unlock => write!(f, "{name} will release the lock."),
     }
@@ -135,7 +139,12 @@ fn write_anomaly(f: &mut fmt::Formatter<'_>, name: &ActorName, anomaly: &Anomaly
             write!(f, "is rejected because the token {token} is out of date ({lock}).")
         }
         Anomaly::HalfTransfer(Transfer { from, to, amount }) => {
-            write!(f, "takes {amount} from `{}` before `{}` gets it.", from.key, to.key)
+            write!(
+                f,
+                "takes {amount} from `{}` before `{}` gets it.",
+                from.key.shown(),
+                to.key.shown()
+            )
         }
     }
 }
@@ -145,23 +154,39 @@ fn write_belief(f: &mut fmt::Formatter<'_>, name: &ActorName, belief: &Belief) -
     match belief {
         Belief::Nothing => write!(f, "knows nothing yet."),
         Belief::Counter { key, read, .. } => {
-            write!(f, "reads `{key} = {read}`, and will write {}.", read.saturating_add(1))
+            write!(
+                f,
+                "reads `{key} = {read}`, and will write {}.",
+                read.saturating_add(1),
+                key = key.shown()
+            )
         }
         Belief::Incremented { key, read } => {
-            write!(f, "has saved `{key} = {}`.", read.saturating_add(1))
+            write!(f, "has saved `{key} = {}`.", read.saturating_add(1), key = key.shown())
         }
         Belief::Conflict { key } => {
-            write!(f, "learns that `{key}` has changed, and will read again.")
+            write!(f, "learns that `{key}` has changed, and will read again.", key = key.shown())
         }
-        Belief::Holds { lock, token } => write!(f, "has taken `{lock}`, with the token {token}."),
+        Belief::Holds { lock, token } => {
+            write!(f, "has taken `{lock}`, with the token {token}.", lock = lock.shown())
+        }
         Belief::HeldBy { lock, holder, .. } => {
-            write!(f, "finds `{lock} = {}`, and waits for it to change.", Word(holder.as_str()))
+            write!(
+                f,
+                "finds `{lock} = {}`, and waits for it to change.",
+                Word(holder.as_str()),
+                lock = lock.shown()
+            )
         }
-        Belief::Free { lock } => write!(f, "sees that `{lock}` is free."),
+        Belief::Free { lock } => write!(f, "sees that `{lock}` is free.", lock = lock.shown()),
         Belief::LostLock { lock, token } => {
-            write!(f, "learns that the token {token} no longer holds `{lock}`.")
+            write!(
+                f,
+                "learns that the token {token} no longer holds `{lock}`.",
+                lock = lock.shown()
+            )
         }
-        Belief::Released { lock } => write!(f, "has released `{lock}`."),
+        Belief::Released { lock } => write!(f, "has released `{lock}`.", lock = lock.shown()),
         Belief::Sees(readings) => {
             let readings: Vec<String> = readings.iter().map(ToString::to_string).collect();
             write!(f, "sees {}.", readings.join(" and "))
@@ -170,18 +195,32 @@ fn write_belief(f: &mut fmt::Formatter<'_>, name: &ActorName, belief: &Belief) -
             write!(
                 f,
                 "has read `{} = {}` and `{} = {}`.",
-                from.key, from.balance, to.key, to.balance
+                from.key.shown(),
+                from.balance,
+                to.key.shown(),
+                to.balance
             )
         }
         Belief::Debited(Transfer { from, to, amount }) => {
-            write!(f, "has taken {amount} from `{}`, and will add it to `{}`.", from.key, to.key)
+            write!(
+                f,
+                "has taken {amount} from `{}`, and will add it to `{}`.",
+                from.key.shown(),
+                to.key.shown()
+            )
         }
         Belief::Transferred(Transfer { from, to, amount }) => {
-            write!(f, "has moved {amount} from `{}` to `{}`.", from.key, to.key)
+            write!(f, "has moved {amount} from `{}` to `{}`.", from.key.shown(), to.key.shown())
         }
-        Belief::Unsure { key } => write!(f, "can't tell whether the write to `{key}` happened."),
+        Belief::Unsure { key } => {
+            write!(f, "can't tell whether the write to `{key}` happened.", key = key.shown())
+        }
         Belief::NotANumber { key } => {
-            write!(f, "stops because `{key}` isn't a whole number of at most 18 digits.")
+            write!(
+                f,
+                "stops because `{key}` isn't a whole number of at most 18 digits.",
+                key = key.shown()
+            )
         }
     }
 }
@@ -190,8 +229,8 @@ fn write_belief(f: &mut fmt::Formatter<'_>, name: &ActorName, belief: &Belief) -
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.value {
-            Some(value) => write!(f, "`{} = {}`", self.key, Word(value.as_str())),
-            None => write!(f, "no `{}`", self.key),
+            Some(value) => write!(f, "`{} = {}`", self.key.shown(), Word(value.as_str())),
+            None => write!(f, "no `{}`", self.key.shown()),
         }
     }
 }

@@ -166,10 +166,16 @@ impl Cluster {
 
     /// A name for a new actor, or `None` if there's no room for one.
     pub fn next_actor_name(&self) -> Option<ActorName> {
+        self.next_actor_name_except(&[])
+    }
+
+    /// Like [`Self::next_actor_name`], but also avoids the names that are `taken` by others.
+    pub fn next_actor_name_except(&self, taken: &[&str]) -> Option<ActorName> {
         if self.actors().len() >= MAX_ACTORS {
             return None;
         }
-        ActorName::first_unused(|name| self.actors().iter().any(|actor| actor.name.matches(name)))
+        let names = || self.actors().iter().map(|it| it.name.as_str()).chain(taken.iter().copied());
+        ActorName::first_unused(|name| names().any(|used| used.eq_ignore_ascii_case(name)))
     }
 
     /// The requests for which an actor is waiting.

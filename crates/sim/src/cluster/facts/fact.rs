@@ -328,9 +328,11 @@ impl fmt::Display for FactKind {
                     MessageAction::Deliver => write!(f, "is delivered manually."),
                 }
             }
-            Self::Request { client, operation, hop, .. } => write_hop(f, *client, operation, hop),
+            Self::Request { client, operation, hop, .. } => {
+                write_hop(f, *client, client, operation, hop)
+            }
             Self::Answered { client, operation, answer, .. } => {
-                write_response(f, *client, operation, answer)
+                write_response(f, *client, client, operation, answer)
             }
             Self::Actor(fact) => fact.fmt(f),
         }

@@ -12,6 +12,7 @@ use crate::cluster::{Answer, FactKind, Hop, Operation, Postponement};
 pub(super) fn write_hop(
     f: &mut fmt::Formatter<'_>,
     client: ClientId,
+    name: &dyn fmt::Display,
     operation: &Operation,
     hop: &Hop,
 ) -> fmt::Result {
@@ -21,7 +22,7 @@ pub(super) fn write_hop(
             write!(f, "Admin {}", describe_send(operation, *to, *attempt))
         }
         Hop::Sent { to, attempt } => {
-            let sender = if client.is_own() { "You".to_string() } else { client.to_string() };
+            let sender = if client.is_own() { "You".to_string() } else { name.to_string() };
             write!(f, "{sender} {}", describe_send(operation, *to, *attempt))
         }
         Hop::Received { by } => write!(f, "{by} receives `{operation:#}`."),
@@ -106,14 +107,15 @@ fn write_postponed(
 pub(super) fn write_response(
     f: &mut fmt::Formatter<'_>,
     client: ClientId,
+    name: &dyn fmt::Display,
     operation: &Operation,
     response: &Answer,
 ) -> fmt::Result {
     match operation.command().map_or(&[][..], Command::expiries) {
         [] => {}
-        [only] => return write!(f, "The key `{}` expires.", only.key),
+        [only] => return write!(f, "The key `{}` expires.", only.key.shown()),
         [first, others @ ..] => {
-            return write!(f, "The key `{}` and {} more expire.", first.key, others.len());
+            return write!(f, "The key `{}` and {} more expire.", first.key.shown(), others.len());
         }
     }
 
@@ -122,9 +124,26 @@ pub(super) fn write_response(
             let (first_letter, rest) = verb.split_at(1);
             write!(f, "{}{rest}: `{object}`.", first_letter.to_ascii_uppercase())
         }
-        Some(SuccessPhrase { verb, object }) => write!(f, "{client} {verb} `{object}`."),
+        Some(SuccessPhrase { verb, object }) => write!(f, "{name} {verb} `{object}`."),
         None if client.is_own() => write!(f, "Result of `{operation:#}`: {response}."),
-        None => write!(f, "Result of {client}'s `{operation:#}`: {response}."),
+        None => write!(f, "Result of {name}'s `{operation:#}`: {response}."),
+    }
+}
+
+impl FactKind {
+    /// The sentence for the sending or the result of a request, with `name` for its client. Returns
+    /// `None` for any other fact.
+    #[inline(never)]
+    pub fn with_client_name(&self, name: &str) -> Option<String> {
+        Some(match self {
+            Self::Request { client, operation, hop: hop @ Hop::Sent { .. }, .. } => {
+                fmt::from_fn(|f| write_hop(f, *client, &name, operation, hop)).to_string()
+            }
+            Self::Answered { client, operation, answer, .. } => {
+                fmt::from_fn(|f| write_response(f, *client, &name, operation, answer)).to_string()
+            }
+            _ => return None,
+        })
     }
 }
 
@@ -165,15 +184,16 @@ fn describe_success(operation: &Operation, response: &Answer) -> Option<SuccessP
     let phrase = match operation {
         Operation::Write(command) if *response == Answer::Outcome(Outcome::Written) => {
             let value = Word(command.basic()?.new_value?.as_str());
-            SuccessPhrase { verb: "saved", object: format!("{} = {value}", command.key()) }
+            SuccessPhrase { verb: "saved", object: format!("{} = {value}", command.key().shown()) }
         }
         Operation::Write(command)
             if *response == Answer::Outcome(Outcome::Deleted) && command.has_one_key() =>
         {
-            SuccessPhrase { verb: "deleted", object: command.key().to_string() }
+            SuccessPhrase { verb: "deleted", object: command.key().shown().to_string() }
         }
         Operation::Read { key, .. } | Operation::Watch { key, .. } => {
             let Answer::Value(Some(value)) = response else { return None };
+            let key = key.shown();
             SuccessPhrase { verb: "read", object: format!("{key} = {}", Word(value.as_str())) }
         }
         Operation::Write(_) | Operation::Change(_) => return None,

@@ -204,7 +204,7 @@ fn describe_result(
     }
 
     let key = operation.key()?;
-    let key_label = code(key);
+    let key_label = code(&key.shown());
     let after_retry = if is_retried { " after a retry" } else { "" };
 
     match answer {

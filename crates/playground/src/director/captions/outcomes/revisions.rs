@@ -24,7 +24,7 @@ pub(super) fn describe_result(
         Operation::Watch { key, .. } if let Answer::Value(value) = answer => {
             let state = match value {
                 Some(value) => pair_label(key, value),
-                None => format!("that {} doesn't exist", code(key)),
+                None => format!("that {} doesn't exist", code(&key.shown())),
             };
             Some((BeatKind::Event, format!("finished watching and saw {state}.")))
         }
@@ -37,7 +37,7 @@ pub(super) fn describe_result(
 
 /// Says what a failed condition found, as in `` `lock` had revision 7, not 2 ``.
 fn describe_unmet(Unmet { condition, value, revision }: &Unmet) -> String {
-    let key = code(&condition.key);
+    let key = code(&condition.key.shown());
     let Some(value) = value else { return format!("{key} didn't exist") };
 
     match &condition.expected {
@@ -58,7 +58,7 @@ fn describe_success(command: &Command) -> Option<String> {
         return None;
     }
     let Some(txn) = command.txn() else {
-        let key = code(command.key());
+        let key = code(&command.key().shown());
         return Some(format!(
             "renewed {key}. It keeps its revision, and any lifetime starts over."
         ));
@@ -91,8 +91,10 @@ fn describe_txn(txn: &Txn) -> String {
 pub(crate) fn caption_for_expiry(operation: &Operation) -> Option<Beat> {
     let (keys, pronoun) = match operation.command()?.expiries() {
         [] => return None,
-        [only] => (code(&only.key), "it"),
-        [first, others @ ..] => (format!("{} and {} more", code(&first.key), others.len()), "them"),
+        [only] => (code(&only.key.shown()), "it"),
+        [first, others @ ..] => {
+            (format!("{} and {} more", code(&first.key.shown()), others.len()), "them")
+        }
     };
     let text = format!(
         "{keys} expired. That's a log entry, so every node removes {pronoun} at one index."
