@@ -96,9 +96,9 @@ fn key_row(
                 class="pair-key"
                 dir={dir_attribute(&row.key)}
                 translate="no"
-                title={row.key.clone()}
+                title={row.shown_key()}
             >
-                { &row.key }
+                { row.shown_key() }
             </span>
             <span class="hidden">{ " = " }</span>
             { row.expiring_revision.map(|_| icon(icons::LOCK)).unwrap_or_default() }

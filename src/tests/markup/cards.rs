@@ -210,6 +210,19 @@ async fn stale_and_unapplied_values_are_labeled_in_text() {
 }
 
 #[tokio::test]
+async fn a_key_with_a_trailing_space_is_quoted() {
+    let row =
+        |key: &str| KeyRow { key: key.into(), applied: Some("1;".into()), ..KeyRow::default() };
+    let store = StoreRows { rows: vec![row("old town"), row("old town ")], more: 0 };
+
+    let html = render(card::Props { store, ..card_props(candidate(), Density::Full) }).await;
+
+    let document = Document::parse(&html).expect("valid XML");
+    let pairs = text(find_one(&document, "aria-label", "Store of n1"));
+    assert_eq!(pairs, r#"old town = 1;"old town " = 1;"#);
+}
+
+#[tokio::test]
 async fn a_tally_shows_the_confirmed_copies_and_whether_they_are_a_majority() {
     for (count, description) in
         [(2, "2 of 5 copies confirmed"), (3, "3 of 5 copies confirmed, a majority")]
