@@ -177,7 +177,9 @@ fn divergent_steps(
     };
     html! {
         <dl class="split-view-steps">
-            if current_text == other_text {
+            if [current_step, other_step].iter().all(|step| step.is_some_and(|it| it.text.is_none())) {
+                { row("In both", "A routine event leaves the branches in different states.") }
+            } else if current_text == other_text {
                 { row("In both", &format!("{current_text} This has a different effect on each branch.")) }
             } else {
                 { row(branch_title(&names.current), &current_text) }
@@ -191,9 +193,10 @@ fn divergent_steps(
 fn describe_step(step: Option<&DivergentStep>) -> String {
     match step {
         None => "This branch has ended.".to_string(),
-        Some(step) => {
-            step.text.clone().unwrap_or("This event has no effect on this branch.".to_string())
-        }
+        Some(step) => step
+            .text
+            .clone()
+            .unwrap_or("A routine event happens, which the event log leaves out.".to_string()),
     }
 }
 
