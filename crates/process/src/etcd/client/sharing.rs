@@ -92,33 +92,37 @@ impl<T> Drop for Place<'_, T> {
     }
 }
 
-/// The long responses that some watcher hasn't finished receiving.
+/// The long responses that some watcher hasn't finished receiving. A response's name says what was
+/// read and at which revision, so it determines the contents.
 #[derive(Default)]
-pub(super) struct UnsentResponses(Mutex<Vec<Weak<CurlAnswer>>>);
+pub(super) struct UnsentResponses(Mutex<BTreeMap<String, Weak<CurlAnswer>>>);
 
 impl UnsentResponses {
-    /// Returns an equal response if there is one. Fails if there's no room for another.
-    pub(super) fn share(&self, mut response: CurlAnswer) -> Result<Arc<CurlAnswer>, ClientError> {
+    pub(super) fn get(&self, name: &str) -> Option<Arc<CurlAnswer>> {
+        lock(&self.0).get(name)?.upgrade()
+    }
+
+    /// Offers a response to other watchers. Fails if there's no room for it.
+    pub(super) fn share(
+        &self,
+        name: String,
+        mut response: CurlAnswer,
+    ) -> Result<Arc<CurlAnswer>, ClientError> {
         if response.body.len() < MIN_TRACKED_BYTES {
             return Ok(Arc::new(response));
         }
 
         let mut unsent = lock(&self.0);
-        unsent.retain(|other| other.strong_count() > 0);
-        let mut unsent_bytes = 0;
-        for other in unsent.iter().filter_map(Weak::upgrade) {
-            if *other == response {
-                return Ok(other);
-            }
-            unsent_bytes += other.body.len();
-        }
+        unsent.retain(|_, other| other.strong_count() > 0);
+        let others = unsent.values().filter_map(Weak::upgrade);
+        let unsent_bytes: usize = others.map(|other| other.body.len()).sum();
         if unsent_bytes > 0 && unsent_bytes + response.body.len() > MAX_UNSENT_BYTES {
             return Err(ClientError::TooManyWatchers);
         }
 
         response.body.shrink_to_fit();
         let response = Arc::new(response);
-        unsent.push(Arc::downgrade(&response));
+        unsent.insert(name, Arc::downgrade(&response));
         Ok(response)
     }
 }
@@ -168,22 +172,25 @@ mod tests {
     }
 
     #[test]
-    fn equal_responses_are_kept_once() {
+    fn a_response_is_available_only_while_someone_has_it() {
         let unsent = UnsentResponses::default();
+        let response = unsent.share("a".into(), response_of(100_000)).unwrap();
+        assert!(Arc::ptr_eq(&response, &unsent.get("a").unwrap()));
 
-        let [first, second] = [(); 2].map(|()| unsent.share(response_of(100_000)).unwrap());
+        drop(response);
 
-        assert!(Arc::ptr_eq(&first, &second));
+        assert_eq!(unsent.get("a"), None);
     }
 
     #[test]
     fn a_response_is_rejected_until_there_is_room_for_it() {
         let unsent = UnsentResponses::default();
-        let large = unsent.share(response_of(MAX_UNSENT_BYTES)).unwrap();
-        assert_eq!(unsent.share(response_of(100_000)).err(), Some(ClientError::TooManyWatchers));
+        let large = unsent.share("a".into(), response_of(MAX_UNSENT_BYTES)).unwrap();
+        let share_small = || unsent.share("b".into(), response_of(100_000)).err();
+        assert_eq!(share_small(), Some(ClientError::TooManyWatchers));
 
         drop(large);
 
-        assert!(unsent.share(response_of(100_000)).is_ok());
+        assert_eq!(share_small(), None);
     }
 }

@@ -57,9 +57,14 @@ impl Client {
     }
 
     fn respond_with_key(&self, key: &Key, pair: Pair<'_>) -> Result<Arc<CurlAnswer>, ClientError> {
+        let name = format!("{key:?} at {}", pair.revision());
+        if let Some(response) = self.watchers.responses.get(&name) {
+            return Ok(response);
+        }
+
         let value = pair.recorded_value()?;
         let response = CurlAnswer::watched_key(key, value.as_deref(), pair.revision());
-        self.watchers.responses.share(response)
+        self.watchers.responses.share(name, response)
     }
 
     /// Returns etcd's response to a read of `key`, once its revision isn't `seen` or `wait` is over.
@@ -105,12 +110,23 @@ impl Client {
             self.wait_for_change(&range, seen, member, deadline).await;
         }
 
-        let listing = prefix.listing();
-        let list = || async {
-            let _turn = self.watcher_turn().await?;
-            self.watchers.responses.share(self.list(&listing).await?)
-        };
-        self.watchers.listings.read(&format!("{listing:?}"), list).await
+        self.watchers.listings.read(&format!("{prefix:?}"), || self.list_for_watchers(prefix)).await
+    }
+
+    /// Lists a prefix, unless the store hasn't changed since a listing that's still being sent.
+    async fn list_for_watchers(
+        &self,
+        prefix: &WatchedPrefix,
+    ) -> Result<Arc<CurlAnswer>, ClientError> {
+        let (current, _) =
+            self.read_for_watcher(&start_of(&range_under(&prefix.text)), None).await?;
+        let name = format!("{prefix:?} at {}", store_revision(&current));
+        if let Some(response) = self.watchers.responses.get(&name) {
+            return Ok(response);
+        }
+
+        let _turn = self.watcher_turn().await?;
+        self.watchers.responses.share(name, self.list(&prefix.listing()).await?)
     }
 
     /// Reads `range`, and also returns the member that responded.
