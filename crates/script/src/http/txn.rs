@@ -1,6 +1,6 @@
 //! Parses the JSON body of `POST /txn`.
 
-use kvorum_raft::store::{Condition, Expected, KeyChange, Revision, Txn, TxnError};
+use kvorum_raft::store::{Condition, Expected, KeyChange, Txn, TxnError};
 use serde::Deserialize;
 
 use super::CurlAnswer;
@@ -31,7 +31,7 @@ struct ConditionBody {
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "`revision` must be a whole number of at least 0")]
 enum RevisionBody {
-    Number(u64),
+    Number(serde_json::Number),
     Text(String),
 }
 
@@ -67,7 +67,9 @@ pub(super) fn parse_body(json: &str) -> Result<Txn, CurlAnswer> {
 fn to_condition(body: &ConditionBody) -> Result<Condition, CurlAnswer> {
     let key = to_key(&body.key)?;
     let expected = match (&body.revision, &body.value) {
-        (Some(RevisionBody::Number(number)), None) => Expected::Revision(Revision(*number)),
+        (Some(RevisionBody::Number(number)), None) => {
+            Expected::Revision(to_revision(&number.to_string())?)
+        }
         (Some(RevisionBody::Text(text)), None) => Expected::Revision(to_revision(text)?),
         (None, Some(value)) => Expected::Value(to_value(value)?),
         (None, None) | (Some(_), Some(_)) => {
