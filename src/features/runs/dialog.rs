@@ -57,8 +57,15 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     let session = &props.handles.session;
     let name = session.state().saved_as().map(|entry| entry.name.clone()).unwrap_or_default();
 
+    // The field keeps its own text, or clearing it would bring back the generated name at once.
+    let typed_name = use_state(|| None::<String>);
+    let shown_name = Option::clone(&typed_name).unwrap_or_else(|| name.clone());
     // Rename on every keystroke, because closing the dialog with a key fires no `change` event.
-    let on_name = session.sender().reform(|event| StorageEvent::Rename(field_value(event)));
+    let on_name = callback((session.clone(), typed_name), |(session, typed_name), event| {
+        let text = field_value(event);
+        session.send(StorageEvent::Rename(text.clone()));
+        typed_name.set(Some(text));
+    });
 
     html! {
         <Dialog
@@ -70,7 +77,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
             <div class="group">
                 <label class="field">
                     <span>{ "Name of this run" }</span>
-                    <input type="text" maxlength="60" value={name.clone()} oninput={on_name} />
+                    <input type="text" maxlength="60" value={shown_name} placeholder={name.clone()} oninput={on_name} />
                 </label>
                 <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
             </div>

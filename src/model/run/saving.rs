@@ -89,7 +89,7 @@ pub(crate) enum StorageEvent {
     Found(Option<StoredRun>),
     /// The database has either saved a run or failed to.
     Written { run: Rc<StoredRun>, is_saved: bool },
-    /// The user renamed the run on screen.
+    /// The user renamed the run on screen. An empty name restores the generated one.
     Rename(String),
     /// A student deleted their work, which includes the runs with these lineages.
     Delete(Vec<String>),
@@ -203,10 +203,9 @@ impl AppState {
             }
             StorageEvent::Rename(name) => {
                 let name: String = name.trim().chars().take(MAX_NAME_CHARS).collect();
-                if !name.is_empty() {
-                    self.get_or_create_entry().rename(name);
-                    self.saving.is_due = true;
-                }
+                let name = if name.is_empty() { self.playground.title() } else { name };
+                self.get_or_create_entry().rename(name);
+                self.saving.is_due = true;
             }
         }
     }

@@ -164,3 +164,15 @@ fn the_way_back_survives_switching_a_rule_on_and_replaying_the_failure() {
     world.settle();
     assert_eq!(run_state(&world.state), before);
 }
+
+#[test]
+fn clearing_a_runs_name_brings_back_the_generated_one() {
+    let mut world = paused_after(&["kill n2"], false);
+
+    for name in ["Week", "W", ""] {
+        world.send(StorageEvent::Rename(name.into()));
+    }
+    world.settle();
+
+    assert!(world.database.values().all(|run| !run.is_named()));
+}
