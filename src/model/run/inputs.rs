@@ -56,10 +56,18 @@ impl AppState {
         }
 
         let run_before = self.playground.run_id();
+        let branch_before = self.playground.branch();
         let affects_cluster = is_action(&input);
+        let awaits_response = matches!(input, Input::Act(Action::Request { .. }));
         self.apply(input)?;
         if affects_cluster && self.playground.run_id() == run_before {
             self.adopt_run();
+        }
+
+        // Rewinding pauses the cluster as a side effect, which would leave the request waiting.
+        let has_branched = self.playground.branch() != branch_before;
+        if awaits_response && has_branched && !self.playground.is_by_hand() {
+            self.apply(Input::Play)?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Returning to the user's run after starting over, a detour, or a reload.
 
+use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
 use kvorum_raft::Rule;
 
@@ -163,6 +164,18 @@ fn the_way_back_survives_switching_a_rule_on_and_replaying_the_failure() {
     world.send(Shortcut::Back);
     world.settle();
     assert_eq!(run_state(&world.state), before);
+}
+
+#[test]
+fn a_request_plays_after_a_rewind_but_not_after_a_pause() {
+    let mut world = paused_after(&[], false);
+
+    world.send(Input::Act(action("set city Oslo")));
+    assert!(!world.state.playground.is_playing());
+
+    world.send(Input::Seek(Time::ZERO));
+    world.send(Input::Act(action("set city Rome")));
+    assert!(world.state.playground.is_playing());
 }
 
 #[test]
