@@ -4,7 +4,7 @@ use kvorum_course::{COUNTEREXAMPLES, can_compare_rule, rule_comparison};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::projection::rules::ever_switched;
 use kvorum_playground::view::{NodeView, Status};
-use kvorum_playground::{Archive, Input, Speed, TimeScale};
+use kvorum_playground::{Archive, Input, Playground, Speed, TimeScale};
 use kvorum_practice::Link;
 use kvorum_raft::{NodeId, Rule};
 use kvorum_render::format::clock::clock_text;
@@ -187,13 +187,12 @@ impl AppState {
     #[inline(never)]
     pub(crate) fn rule_to_compare(&self) -> Option<Rule> {
         let playground = &self.playground;
-        let [rule] = ever_switched(playground.cluster())[..] else { return None };
+        let rule = blamed_rule(playground)?;
 
         let is_free =
             self.observation().is_none() && !self.is_mirror() && !self.activity.is_course();
-        let has_violation = !playground.ever_broken().is_empty();
         let is_comparing = self.main_view.view_mode == ViewMode::SplitView;
-        (is_free && has_violation && !is_comparing && can_compare_rule(playground)).then_some(rule)
+        (is_free && !is_comparing && can_compare_rule(playground)).then_some(rule)
     }
 
     /// Replays the run on screen beside one that has the same actions but leaves `rule` alone.
@@ -255,6 +254,35 @@ impl AppState {
             self.main_view.note =
                 format!("Pinned {time}. Press Shift+d to compare other moments with it.").into();
         }
+    }
+}
+
+/// The one rule that was switched when the latest violation occurred. If none was at that moment,
+/// the damage was done earlier, so this is the rule that had been switched most recently.
+fn blamed_rule(playground: &Playground) -> Option<Rule> {
+    let suspects = ever_switched(playground.cluster());
+    if suspects.is_empty() {
+        return None;
+    }
+    let checks = playground.checks();
+    let violated_at = checks.iter().filter_map(|check| Some(check.violation()?.0)).max()?;
+
+    let mut switched = Vec::new();
+    let mut last_switched = None;
+    let actions = playground.recording().actions.iter();
+    for timed in actions.take_while(|timed| timed.when.at < violated_at) {
+        let Action::Rule { rule, on } = timed.action else { continue };
+        switched.retain(|earlier| *earlier != rule);
+        if on != rule.on_by_default() && suspects.contains(&rule) {
+            switched.push(rule);
+            last_switched = Some(rule);
+        }
+    }
+
+    match switched[..] {
+        [] => last_switched,
+        [rule] => Some(rule),
+        _ => None,
     }
 }
 

@@ -167,6 +167,20 @@ fn the_way_back_survives_switching_a_rule_on_and_replaying_the_failure() {
 }
 
 #[test]
+fn the_replay_is_offered_for_the_rule_that_was_off_when_a_check_failed() {
+    let mut world = paused_after(&[], false);
+    world.send(Shortcut::Counterexample(0));
+    world.send(Shortcut::View(ViewMode::Rules));
+    world.send(Input::SeekEnd);
+    world.settle_paused();
+
+    for line in ["rule prevote off", "rule election-restriction on", "rule prevote on"] {
+        world.send(Input::Act(action(line)));
+        assert_eq!(world.state.rule_to_compare(), Some(Rule::ElectionRestriction), "{line}");
+    }
+}
+
+#[test]
 fn a_request_plays_after_a_rewind_but_not_after_a_pause() {
     let mut world = paused_after(&[], false);
 
