@@ -9,12 +9,12 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{NodeId, SimulationVersion};
-use kvorum_script::recording::{Instant, Recording, TimedAction};
+use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 use kvorum_script::{AliasError, Command, Mistake, Question, WaitTimeout, parse_script};
 use kvorum_sim::cluster::{Action, ActionError, Operation};
 use kvorum_sim::program::Failure;
 
-use crate::formats::SavedRun;
+use crate::formats::{ArchivedBranch, SavedRun};
 use crate::history::{Introduction, Limit, Program};
 use crate::permission::Permission;
 use crate::view::{Landmark, Speed, Spot, StoryMove};
@@ -176,6 +176,11 @@ pub enum MirrorUpdate {
     Run(Recording, SimulationVersion),
     /// The source has appended these actions.
     Actions(Vec<TimedAction>),
+    /// The source is comparing the first of these branches, which is the mirrored one, with the
+    /// second. This lasts until the next [`Self::Run`].
+    Comparison(Box<[ArchivedBranch; 2]>),
+    /// The source has pinned this position of the mirrored branch, or has no pin.
+    Pin(Option<RunPosition>),
     /// The source's current position.
     Position {
         instant: Instant,

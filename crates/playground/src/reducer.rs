@@ -19,6 +19,7 @@
 //! | `by_hand` | Acting while all timers and messages are on hold |
 //! | `chain` | Discarding old history by starting a new run from a checkpoint |
 //! | `commands` | Console lines, scripts, and lesson commands |
+//! | `comparing` | Showing the source's comparison or pin in a mirror |
 //! | `following` | Staying in sync with another playground that has the same run |
 //! | `job_control` | Explanations, bisections, and reruns |
 //! | `navigation` | Seeking and branching |
@@ -31,6 +32,7 @@ mod actions;
 pub(super) mod by_hand;
 pub(super) mod chain;
 mod commands;
+mod comparing;
 pub(super) mod console;
 pub(super) mod context;
 pub(super) mod following;
@@ -41,6 +43,6 @@ pub(super) mod outside;
 mod playing;
 pub(super) mod programs;
 pub(super) mod remarks;
-mod runs;
+pub(super) mod runs;
 mod serving;
 mod stepping;

@@ -181,6 +181,19 @@ fn the_replay_is_offered_for_the_rule_that_was_off_when_a_check_failed() {
 }
 
 #[test]
+fn a_comparison_survives_a_reload() {
+    let mut world = paused_after(&[], false);
+    world.send(Shortcut::Counterexample(0));
+    world.settle_paused();
+
+    world.reload();
+    world.settle();
+
+    assert_eq!(world.state.main_view.view_mode, ViewMode::SplitView);
+    assert_eq!(world.state.playground.view().comparison.map(|it| it.with), Some(1));
+}
+
+#[test]
 fn a_request_plays_after_a_rewind_but_not_after_a_pause() {
     let mut world = paused_after(&[], false);
 

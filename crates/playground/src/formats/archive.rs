@@ -33,6 +33,9 @@ const CHECKSUM_PREFIX: &str = "#: checksum ";
 /// Starts the optional line for [`ArchivedBranch::differs_from`].
 const DIVERGENCE_PREFIX: &str = "#+ differs ";
 
+/// The optional line that marks the branch in [`Archive::compared`].
+const COMPARED_LINE: &str = "#+ compared";
+
 /// Everything that's saved about a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Archive {
@@ -42,6 +45,8 @@ pub struct Archive {
     pub branches: Vec<ArchivedBranch>,
     /// The index of the branch that's on screen.
     pub current: usize,
+    /// The index of the branch that the current one is being compared with.
+    pub compared: Option<usize>,
     pub speed: Speed,
     pub playing: bool,
     pub introduction: Introduction,
@@ -158,11 +163,29 @@ impl Archive {
             simulation_version: self.simulation_version,
             branches: without_parent.into_iter().collect(),
             current: 0,
+            compared: None,
             speed: self.speed,
             playing: self.playing,
             introduction: self.introduction.clone(),
             start: self.start,
         }
+    }
+
+    /// Like [`Self::shown_alone`], but also keeps the branch that's being compared.
+    #[must_use]
+    pub fn shown_side_by_side(&self) -> Self {
+        let mut shown = self.shown_alone();
+        if let Some([_, other]) = self.compared_branches() {
+            shown.compared = Some(shown.branches.len());
+            shown.branches.push(ArchivedBranch { left: None, ..other.clone() });
+        }
+        shown
+    }
+
+    /// The current branch and the one that it's being compared with, if any.
+    pub fn compared_branches(&self) -> Option<[&ArchivedBranch; 2]> {
+        let other = self.branches.get(self.compared?)?;
+        Some([self.branches.get(self.current)?, other])
     }
 
     /// Parses one branch and adds it to the archive. Line numbers in errors are relative to `text`.
@@ -194,6 +217,8 @@ impl Archive {
         for (index, line) in text.lines().enumerate() {
             if let Some(metadata) = line.strip_prefix("#: ") {
                 self.read_metadata(metadata, &mut branch).ok_or(RecordingError::Line(index + 1))?;
+            } else if line.trim_end() == COMPARED_LINE {
+                self.compared = Some(self.branches.len());
             }
         }
 
@@ -344,6 +369,9 @@ impl fmt::Display for Archive {
                 writeln!(body, "{VERSION}")?;
             }
             write_branch_metadata(&mut body, branch)?;
+            if Some(index) == self.compared {
+                writeln!(body, "{COMPARED_LINE}")?;
+            }
             if index == self.current {
                 let play_state = if self.playing { "playing" } else { "paused" };
                 writeln!(body, "#: speed {} {play_state}", self.speed.get())?;
@@ -409,6 +437,17 @@ mod tests {
     fn an_archive_round_trips_through_text() {
         let text = archive().to_string();
         assert_eq!(Archive::parse(&text), Ok(archive()));
+    }
+
+    #[test]
+    fn the_compared_branch_is_saved_and_shown_after_the_current_one() {
+        let comparing = Archive { compared: Some(0), ..archive() };
+        assert_eq!(Archive::parse(&comparing.to_string()).as_ref(), Ok(&comparing));
+
+        let shown = Archive::parse(&comparing.shown_side_by_side().to_string()).unwrap();
+
+        let names = shown.compared_branches().unwrap().map(|branch| branch.name.as_str());
+        assert_eq!(names, ["what if", "A"]);
     }
 
     #[test]

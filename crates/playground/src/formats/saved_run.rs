@@ -108,6 +108,12 @@ impl SavedRun {
     pub fn shown_alone(&self) -> Self {
         Self { base: self.base.clone(), archive: self.archive.shown_alone() }
     }
+
+    /// Like [`Self::shown_alone`], but also keeps the branch that's being compared.
+    #[must_use]
+    pub fn shown_side_by_side(&self) -> Self {
+        Self { base: self.base.clone(), archive: self.archive.shown_side_by_side() }
+    }
 }
 
 impl fmt::Display for SavedRun {

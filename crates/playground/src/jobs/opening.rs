@@ -130,7 +130,7 @@ impl Opening {
 
 /// Converts an archived branch into a branch of an open run. If the branch hasn't been replayed,
 /// its history is created from the recording alone.
-fn restore_branch(
+pub(crate) fn restore_branch(
     archived: ArchivedBranch,
     replayed_history: Option<BranchHistory>,
     beginning: &Beginning,

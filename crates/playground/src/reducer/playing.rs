@@ -44,13 +44,13 @@ impl Playground {
             return result;
         }
 
-        if self.is_mirror() {
+        let result = if self.is_mirror() {
             let result = self.approach_mirror_target(elapsed);
             self.update_director(elapsed);
-            return result;
-        }
-
-        let result = self.play(elapsed);
+            result
+        } else {
+            self.play(elapsed)
+        };
 
         // The comparison code is downloaded after startup, so don't call it unless it's needed.
         if self.context.comparison.is_some() && self.context.continue_comparison() {

@@ -4,7 +4,7 @@
 use kvorum_playground::{Input, Playground, SavedRun};
 use kvorum_script::recording::RecordingError;
 
-use crate::run::update::{Position, RunUpdate, UpdateTracker, add_lines};
+use crate::run::update::{Position, RunUpdate, UpdateTracker, add_lines, comparison_update};
 
 /// The parsed content of a [`RunUpdate`].
 #[derive(Clone, Debug)]
@@ -63,6 +63,9 @@ pub fn inputs_for_mirror(
 
     let mut run = SavedRun::default();
     RunChange::parse(update)?.apply_to(&mut run)?;
-    let add_actions = mirror.mirror_from_base(run).map(Input::Mirror);
-    Ok(add_actions.into_iter().chain([Input::Mirror(update.position.to_mirror_update())]).collect())
+    let comparison = comparison_update(&run.archive);
+    let add_actions = mirror.mirror_from_base(run);
+
+    let updates = [add_actions, comparison, Some(update.position.to_mirror_update())];
+    Ok(updates.into_iter().flatten().map(Input::Mirror).collect())
 }

@@ -106,6 +106,11 @@ impl BranchHistory {
         self.played_end.max(self.stored_end).max(last_action_instant)
     }
 
+    /// Records that the branch reaches `end`, even though no playback has gotten there.
+    pub(crate) fn extend_to(&mut self, end: Instant) {
+        self.stored_end = self.stored_end.max(end);
+    }
+
     /// The first recorded action that `playback` hasn't performed yet.
     fn next_action(&self, playback: &Playback) -> Option<&TimedAction> {
         self.recording.actions.get(playback.done)

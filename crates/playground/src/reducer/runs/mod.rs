@@ -100,10 +100,13 @@ impl Playground {
         }
 
         let link_start = opening.archive.start;
+        let compared = opening.archive.compared;
         self.speed = opening.archive.speed;
         self.playing = opening.archive.playing;
         self.replace_run(opening.into_run());
         self.remarks.on_divergence(&mut self.context.run);
+        // If the other branch can't be replayed, the run is still of use without the comparison.
+        let _ = self.context.compare(compared);
 
         // A link can ask to start earlier than the instant at which it was created.
         match (link_start, self.before_last_action()) {
@@ -170,6 +173,7 @@ impl Playground {
             simulation_version: self.simulation_version().named(),
             branches: kept_branches.map(|index| archive_branch(run, index)).collect(),
             current: index_in_archive(run, run.current),
+            compared: self.compared_branch().map(|index| index_in_archive(run, index)),
             speed: self.speed,
             playing: self.playing,
             introduction: self.introduction().clone(),
@@ -188,6 +192,8 @@ impl Playground {
                 let (history, _) = self.context.run.history_and_playback();
                 history.add(actions);
             }
+            (MirrorUpdate::Comparison(branches), Some(_)) => self.mirror_comparison(*branches)?,
+            (MirrorUpdate::Pin(position), Some(_)) => self.mirror_pin(position),
             (MirrorUpdate::Position { instant, done, digest, playing, speed }, Some(target)) => {
                 self.playing = playing;
                 self.speed = speed;
@@ -200,9 +206,9 @@ impl Playground {
                     self.seek(destination)?;
                 }
             }
-            // These are meaningless until the source has sent its run.
-            (MirrorUpdate::Actions(_) | MirrorUpdate::Position { .. }, None) => {}
             (MirrorUpdate::End, _) => self.stop_mirroring(),
+            // The others are meaningless until the source has sent its run.
+            (_, None) => {}
         }
         Ok(())
     }
@@ -210,6 +216,7 @@ impl Playground {
     /// Starts mirroring the given recording, and restricts the actions that the user can perform.
     pub(super) fn mirror_run(&mut self, recording: Recording, beginning: Beginning) {
         self.adopt_recording(recording, beginning);
+        self.end_mirrored_comparison();
         self.mirror_target = Some(MirrorTarget::at_current_position(&self.context.run));
         self.context.permission = Some(mirror::permission());
     }
@@ -226,7 +233,7 @@ impl Playground {
     }
 
     /// Cuts the current branch off at the current instant, without keeping the rest in a branch.
-    pub(super) fn discard_future(&mut self) {
+    pub(crate) fn discard_future(&mut self) {
         let (history, playback) = self.context.run.history_and_playback();
         *history = history.fork(playback);
     }
@@ -303,7 +310,7 @@ fn archive_branch(run: &ShownRun, index: usize) -> ArchivedBranch {
 }
 
 /// The index that a branch will have in an archive, which leaves out deleted branches.
-fn index_in_archive(run: &ShownRun, index: usize) -> usize {
+pub(crate) fn index_in_archive(run: &ShownRun, index: usize) -> usize {
     run.branches[..index].iter().filter(|branch| !branch.is_deleted).count()
 }
 

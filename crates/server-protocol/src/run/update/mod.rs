@@ -13,7 +13,7 @@ use crate::run::change::RunChange;
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunUpdate {
-    /// The text of a `SavedRun`, if the host has switched to another run or branch.
+    /// The text of a `SavedRun`, if the host has switched to another run, branch, or comparison.
     pub run: Option<String>,
     /// The actions that were added to the current branch, as lines of a recording.
     pub lines: String,
@@ -37,7 +37,9 @@ impl RunUpdate {
     pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, RecordingError> {
         let mut updates = Vec::new();
         if let Some(text) = &self.run {
-            let Archive { simulation_version, mut branches, current, .. } = Archive::parse(text)?;
+            let archive = Archive::parse(text)?;
+            let comparison = comparison_update(&archive);
+            let Archive { simulation_version, mut branches, current, .. } = archive;
             // `current` is a valid index in every parsed archive.
             let mut recording = branches.swap_remove(current).recording;
             recording.actions.extend(recording.parse_more(&self.lines)?);
@@ -47,6 +49,7 @@ impl RunUpdate {
                 recording,
                 simulation_version.unwrap_or(SimulationVersion::FIRST),
             ));
+            updates.extend(comparison);
         } else if !self.lines.is_empty() {
             updates.push(MirrorUpdate::Actions(mirror.recording().parse_more(&self.lines)?));
         }
@@ -54,6 +57,12 @@ impl RunUpdate {
         updates.push(self.position.to_mirror_update());
         Ok(updates.into_iter().map(Input::Mirror).collect())
     }
+}
+
+/// The update that makes a mirror compare the same two branches as an archive, if it compares any.
+pub(crate) fn comparison_update(archive: &Archive) -> Option<MirrorUpdate> {
+    let branches = archive.compared_branches()?.map(Clone::clone);
+    Some(MirrorUpdate::Comparison(Box::new(branches)))
 }
 
 /// Parses lines of a recording, and adds their actions to the archive's current branch.
@@ -75,7 +84,7 @@ pub(crate) fn to_lines(actions: &[TimedAction]) -> String {
 pub enum Extent {
     /// All branches, so that the receiver can take over the run.
     Run,
-    /// Only the current branch.
+    /// Only the current branch, and any that it's being compared with.
     Branch,
 }
 
@@ -92,6 +101,7 @@ pub struct UpdateTracker {
 struct RunSummary {
     run: RunId,
     branch: usize,
+    compared_branch: Option<usize>,
     branch_count: usize,
     action_count: usize,
     last_action: Option<TimedAction>,
@@ -104,6 +114,7 @@ impl RunSummary {
         Self {
             run: playground.run_id(),
             branch: playground.branch(),
+            compared_branch: playground.compared_branch(),
             branch_count: playground.ends().len(),
             action_count: actions.len(),
             last_action: actions.last().cloned(),
@@ -114,6 +125,7 @@ impl RunSummary {
     fn has_same_branches(&self, other: &Self) -> bool {
         self.run == other.run
             && self.branch == other.branch
+            && self.compared_branch == other.compared_branch
             && self.branch_count == other.branch_count
     }
 
@@ -162,7 +174,7 @@ impl UpdateTracker {
             // New lines can't describe the change, so the receiver needs the run again.
             None => {
                 let run = playground.saved_run();
-                let run = if self.extent == Extent::Run { run } else { run.shown_alone() };
+                let run = if self.extent == Extent::Run { run } else { run.shown_side_by_side() };
                 (Some(run), String::new())
             }
         };

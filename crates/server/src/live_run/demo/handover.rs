@@ -177,10 +177,10 @@ impl DemoRun {
         self.host_position = Some(update.position);
         self.on_host_update(update.position, old_run.as_ref(), old_action_count);
 
-        // Participants get only the branch that the host is showing.
+        // Participants get only the branches that the host is showing.
         if let Some(classroom) = &self.classroom {
-            let shown_branch = change.run.as_ref().map(SavedRun::shown_alone);
-            classroom.present(RunChange { run: shown_branch, ..change }.to_update());
+            let shown = change.run.as_ref().map(SavedRun::shown_side_by_side);
+            classroom.present(RunChange { run: shown, ..change }.to_update());
         }
 
         // The first update shows that the tab is up and running, so it can take the early writes.
