@@ -106,6 +106,8 @@ pub struct Playground {
     /// The position to catch up with, if this playground is mirroring another one.
     mirror_target: Option<MirrorTarget>,
     remarks: Remarks,
+    /// The place in a demonstration whose run was replaced, in case that run is opened again.
+    interrupted_story: Option<String>,
     /// Never more than [`EVENTS_PER_ADVANCE`].
     events_per_advance: u32,
 }
@@ -142,6 +144,7 @@ impl Playground {
             real_clients: real_clients::Reports::default(),
             mirror_target: None,
             remarks: Remarks::default(),
+            interrupted_story: None,
             events_per_advance: EVENTS_PER_ADVANCE,
         }
     }

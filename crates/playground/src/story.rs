@@ -6,7 +6,9 @@
 //! come, the panel says so and offers to rewind to a step from which it will.
 //!
 //! `story/plots.rs` has the steps, and `story/stage.rs` the questions that they ask about the cluster.
+//! `story/place.rs` brings a demonstration back when its run is reopened.
 
+pub(crate) mod place;
 mod plots;
 mod stage;
 
@@ -92,9 +94,11 @@ impl Story {
         let count = self.plot.steps.len();
 
         let untold = |text: &str| Telling::new(text, &[]);
-        let (Telling { text, subject, .. }, next_label) = match self.state(playground.cluster()) {
+        let state = self.state(playground.cluster());
+        let is_finished = matches!(state, State::Arrived(_)) && index + 1 == count;
+        let (Telling { text, subject, .. }, next_label) = match state {
             State::Waiting => (untold(self.plot.steps[index].wait), "Next"),
-            State::Arrived(telling) => (telling, if index + 1 < count { "Next" } else { "Finish" }),
+            State::Arrived(telling) => (telling, if is_finished { "Finish" } else { "Next" }),
             State::OffScript => (untold(OFF_SCRIPT), "Back to the script"),
         };
         let title = self.plot.title;
@@ -106,6 +110,7 @@ impl Story {
             subject,
             next_label,
             can_go_back: index > 0,
+            is_finished,
         }
     }
 }

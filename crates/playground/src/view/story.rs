@@ -15,6 +15,8 @@ pub struct StoryPage {
     /// The label of the button that sends [`StoryMove::Next`].
     pub next_label: &'static str,
     pub can_go_back: bool,
+    /// Whether the last step's moment has come, so that [`StoryMove::Next`] ends the demonstration.
+    pub is_finished: bool,
 }
 
 /// A command for the demonstration in progress.

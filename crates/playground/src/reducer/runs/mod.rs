@@ -21,7 +21,7 @@ use crate::jobs::storyboard::StoryboardJob;
 use crate::reducer::context::RunContext;
 use crate::reducer::mirror::{self, MirrorTarget};
 use crate::view::{RunId, Speed};
-use crate::{Playground, Problem};
+use crate::{Playground, Problem, story};
 
 impl Playground {
     /// Allocates an ID for a run that's being created or opened.
@@ -56,6 +56,10 @@ impl Playground {
 
     /// Replaces the current run, canceling its job and discarding everything that belongs to it.
     pub(crate) fn replace_run(&mut self, run: ShownRun) {
+        if self.has_story() {
+            self.interrupted_story = self.story_place();
+        }
+
         self.cancel_job();
         self.remarks.latest = None;
         self.prepare_jump(&run.playback);
@@ -112,7 +116,7 @@ impl Playground {
         match (link_start, self.before_last_action()) {
             (LinkStart::Beginning, _) => self.seek(Destination::Time(Time::ZERO)),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
-            _ => Ok(()),
+            _ => story::place::resume(self),
         }
     }
 
