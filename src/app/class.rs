@@ -9,7 +9,6 @@ use crate::app::App;
 use crate::features::blackboard::state::BoardView;
 use crate::features::class::bar::{ClassBar, HostQuestion};
 use crate::features::course::bar::GuideBar;
-use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
 use crate::model::AppState;
 use crate::model::class::HostFocus;
@@ -24,13 +23,16 @@ impl App {
         let state = self.session().state();
         let guide_content = self.guide.content();
 
-        // Highlight the nodes that have a popup open, or else the ones that the lesson is about.
-        let highlighted_nodes = match state.main_view.popup {
-            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
-            Some(Popup::Link(from, to)) => vec![from, to],
+        // Followers don't see a popup, so highlight the nodes that it belongs to.
+        let mut subject = self.subject(&state);
+        match state.main_view.popup {
+            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => {
+                subject.nodes = vec![node];
+            }
+            Some(Popup::Link(from, to)) => subject.nodes = vec![from, to],
             Some(Popup::Messages | Popup::Message(_) | Popup::Client(_) | Popup::MoreClients)
-            | None => guide::step_subject(guide_content).nodes,
-        };
+            | None => {}
+        }
 
         // The caption is for an audience, so "you" becomes "we" or "the host".
         let caption = match guide_content {
@@ -52,7 +54,9 @@ impl App {
             view_mode: state.main_view.view_mode,
             tab: state.panels.tab,
             inspected: state.panels.inspected(),
-            named: highlighted_nodes,
+            subject,
+            compared: state.main_view.compared,
+            pin: state.pin_for_followers(),
             pointed: None,
             sentence: caption,
             refuses_requests: !state.can_hand_over_run(),
@@ -96,20 +100,12 @@ impl App {
         }
     }
 
-    /// Renders the host's *Class* button. It shows how many participants are present and, while a
-    /// question is open, how many of them have answered.
+    /// Renders the host's *Class* button.
     pub(super) fn class_button(&self, state: &AppState) -> Html {
-        let Some(hosted) = state.server.class() else {
-            return html! { <span hidden=true /> };
-        };
-
-        let (asked, answered) = hosted.counts();
-        let is_question_open =
-            hosted.class.question.as_ref().is_some_and(|question| question.tally.is_none());
-        let count_text = if is_question_open {
-            format!("{answered} of {asked} answered")
-        } else {
-            hosted.connected_count().to_string()
+        let status = match state.server.class() {
+            Some(hosted) => attendance(hosted),
+            None if state.is_class_hosted_elsewhere() => "not in this tab".to_string(),
+            None => return html! { <span hidden=true /> },
         };
 
         html! {
@@ -122,9 +118,21 @@ impl App {
                 onclick={self.session().on_click(Shortcut::Class)}
             >
                 { "Class " }
-                <b>{ count_text }</b>
+                <b>{ status }</b>
             </button>
         }
+    }
+}
+
+/// How many participants are present and, while a question is open, how many have answered.
+fn attendance(hosted: &HostView) -> String {
+    let (asked, answered) = hosted.counts();
+    let is_question_open =
+        hosted.class.question.as_ref().is_some_and(|question| question.tally.is_none());
+    if is_question_open {
+        format!("{answered} of {asked} answered")
+    } else {
+        hosted.connected_count().to_string()
     }
 }
 

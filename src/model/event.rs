@@ -17,7 +17,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use kvorum_trace::ServerCommand;
 
 use crate::features::blackboard::state::BoardEvent;
-use crate::features::class::state::WindowEvent;
+use crate::features::class::state::{FromWindow, WindowEvent};
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::timeline::state::TimelineMessage;
@@ -254,6 +254,8 @@ pub(crate) enum Effect {
     ListenToWindows(String),
     OpenWindow(String),
     ToWindows(ToParticipant),
+    /// Sends a message from this second window to the tab that opened it.
+    ToOpener(FromWindow),
 
     /// Finds the walkthrough that this tab was in before a reload. Without a position, it finds the
     /// one in the URL.

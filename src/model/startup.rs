@@ -43,9 +43,11 @@ pub(crate) enum StorageKey {
     Quiz,
     /// This tab's position in a lecture plan.
     Plan,
+    /// This tab's place in a demonstration with clients.
+    Demonstration,
     /// This tab's mode.
     TabMode,
-    /// The main view, the tab beside it, and the inspected node.
+    /// The main view, the tab beside it, the inspected node, and whether projector mode is on.
     View,
     /// The run that the user can go back to.
     Previous,
@@ -88,7 +90,7 @@ pub(crate) enum StorageKey {
 impl StorageKey {
     /// Every key and its name in storage. The order must match the variants, which are used as
     /// indexes.
-    pub(crate) const ALL: [(Self, &str); 28] = [
+    pub(crate) const ALL: [(Self, &str); 29] = [
         (Self::Run, "kvorum-run"),
         (Self::OwnRun, "kvorum-own-run"),
         (Self::Away, "kvorum-away"),
@@ -97,6 +99,7 @@ impl StorageKey {
         (Self::Guide, "kvorum-guide"),
         (Self::Quiz, "kvorum-quiz"),
         (Self::Plan, "kvorum-plan"),
+        (Self::Demonstration, "kvorum-demonstration"),
         (Self::TabMode, "kvorum-mode-of-tab"),
         (Self::View, "kvorum-view"),
         (Self::Previous, "kvorum-previous"),
@@ -135,6 +138,7 @@ impl StorageKey {
             | Self::Guide
             | Self::Quiz
             | Self::Plan
+            | Self::Demonstration
             | Self::TabMode
             | Self::View
             | Self::Previous
@@ -404,6 +408,9 @@ impl AppState {
 
         self.start_blackboard();
         self.resume_plan();
+        if has_saved_run && let Some(place) = self.startup.stored(StorageKey::Demonstration) {
+            self.playground.expect_story(place.to_string());
+        }
         let resumes_lesson = self.start_or_resume_guide(has_saved_run);
         self.connect_to_server(resumes_lesson);
         self.resume_windows();

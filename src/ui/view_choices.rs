@@ -4,7 +4,6 @@ use std::cell::Cell;
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::LinkStart;
-use kvorum_raft::NodeId;
 use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 
 use crate::rc_by_pointer::RcByPointer;
@@ -19,8 +18,6 @@ pub(crate) struct Choices {
     pub(crate) spacetime_span: Duration,
     /// How much time the diagram of the clients' operations shows, or `None` for the whole run.
     pub(crate) operations_span: Option<Duration>,
-    /// Which nodes the differences view compares.
-    pub(crate) compared: ComparedNodes,
     /// Where a shared link starts.
     pub(crate) link_start: LinkStart,
 }
@@ -30,19 +27,9 @@ impl Default for Choices {
         Self {
             spacetime_span: DEFAULT_SPAN,
             operations_span: None,
-            compared: ComparedNodes::default(),
             link_start: LinkStart::default(),
         }
     }
-}
-
-/// Which nodes are compared, and with what.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ComparedNodes {
-    /// The node to compare, or `None` for all nodes.
-    pub(crate) subject: Option<NodeId>,
-    /// The node to compare it with. `None` means the pinned moment, or the leader if there is none.
-    pub(crate) base: Option<NodeId>,
 }
 
 impl ViewChoices {

@@ -168,7 +168,12 @@ pub(crate) fn ConfirmationDialog(Props { session, question }: &Props) -> Html {
             <p>{ first_paragraph }</p>
             <p>{ second_paragraph }</p>
             <p class="quiet">{ footnote }</p>
-            <div class="dialog-foot">
+            if session.state().unconfirmed_remote_key().is_some() {
+                <p class="quiet">{ "With a remote, press the same button again to go ahead." }</p>
+            }
+            <div
+                class="dialog-foot"
+            >
                 <button type="button" class="button" onclick={on_confirm}>{ confirm_label }</button>
                 <button type="button" class="button primary" autofocus=true onclick={on_cancel}>
                     { cancel_label }

@@ -81,7 +81,9 @@ impl App {
         let has_lesson_layout = state.appearance.has_lesson() && screen.embed.is_none();
         let has_board_beside_cluster =
             view_mode == ViewMode::Cluster && state.played_board().is_some();
-        let shows_lesson_history = view_mode == ViewMode::Clients && self.guide.shows_history();
+        let step_subject =
+            state.followed_subject().unwrap_or_else(|| guide::step_subject(guide_content));
+        let shows_lesson_history = view_mode == ViewMode::Clients && step_subject.history;
 
         html! {
             <div
@@ -103,7 +105,7 @@ impl App {
                 data-notice={notice.as_ref().map(notice_attribute)}
                 data-table={(view_mode == ViewMode::Data).then_some("")}
                 data-history={shows_lesson_history.then_some("")}
-                data-basics={self.guide.shows_only_basics().then_some("")}
+                data-basics={step_subject.basics.then_some("")}
                 data-staged={has_board_beside_cluster.then_some("")}
                 data-board={state.shows_blackboard().then_some("")}
                 data-practice={practice_attribute(state)}
@@ -309,7 +311,10 @@ impl App {
     }
 
     /// What the views should highlight: the subject of the caption, or else of the guide's step.
-    fn subject(&self, state: &AppState) -> Subject {
+    pub(super) fn subject(&self, state: &AppState) -> Subject {
+        if let Some(subject) = state.followed_subject() {
+            return subject;
+        }
         if let Some(page) = &self.view_cache.view.story
             && state.shows_story()
         {
@@ -421,12 +426,9 @@ fn observed_attribute(state: &AppState) -> Option<&'static str> {
     })
 }
 
-/// The nodes whose cards are highlighted. A participant in a class sees the same ones as the host.
-/// For everyone else, a recent program change takes priority over the caption's `subject`.
+/// The nodes whose cards are highlighted. A recent program change takes priority over the caption's
+/// `subject`.
 fn highlighted_nodes(state: &AppState, subject: &Subject) -> Vec<NodeId> {
-    if let Some(participant) = state.participant() {
-        return participant.host.named.clone();
-    }
     recently_changed_nodes(&state.playground).unwrap_or_else(|| subject.nodes.clone())
 }
 

@@ -16,10 +16,9 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::keys::{Focus, Shortcut};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
-use crate::ui::widgets::popup::is_guide_popover_open;
+use crate::ui::widgets::popup::{close_guide_popover, is_guide_popover_open};
 
-/// Matches the guide bar when the keyboard can advance or leave it. Challenges and recordings are
-/// excluded, so that a stray key can't end one.
+/// Matches the guide bar when the keyboard can advance it. Challenges and recordings have no steps.
 const KEYBOARD_GUIDE_SELECTOR: &str =
     ".guide:not([hidden], [data-kind=challenge], [data-kind=recording])";
 
@@ -103,8 +102,11 @@ fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
 /// Handles a key press. In order of priority, the key can answer a lesson's question, trigger a
 /// shortcut, move through a lesson, or close something.
 fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
-    if event.default_prevented() || is_composing(event) || is_page_covered() {
+    if event.default_prevented() || is_composing(event) {
         return;
+    }
+    if is_page_covered() {
+        return on_covered_keydown(event, session);
     }
     let is_escape = event.key() == "Escape";
     if is_escape && dom::exists(":popover-open") {
@@ -145,9 +147,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
     if press.is_modified() {
         return;
     }
-    // A sheet is in front of the lesson, so Escape closes the sheet first.
-    let is_closing_sheet = is_escape && has_open_sheet();
-    if !is_closing_sheet && let Some(request) = guide_request(&event.key(), focus, session) {
+    if let Some(request) = guide_request(&event.key(), focus, session) {
         event.prevent_default();
         session.send(request);
     } else if is_escape {
@@ -155,8 +155,26 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
     }
 }
 
-/// Maps a key from the keyboard or a presenter's remote to a request to continue, go back, or leave
-/// the lesson. Returns `None` if the key does none of those right now.
+/// Lets a presenter's remote get past one of the guide's popovers, or answer the question that its
+/// last key raised. Any other key or dialog is left alone.
+fn on_covered_keydown(event: &KeyboardEvent, session: &Session) {
+    let Some(request) = guide::request_for_remote_key(&event.key()) else { return };
+    let is_for_remote = if dom::exists("dialog[open]") {
+        // Holding the key down mustn't answer the question.
+        session.state().unconfirmed_remote_key().is_some() && !event.repeat()
+    } else {
+        session.state().accepts_remote()
+    };
+
+    if is_for_remote && !key_press(event).is_modified() {
+        event.prevent_default();
+        close_guide_popover();
+        session.send(request);
+    }
+}
+
+/// Maps a key from the keyboard or a presenter's remote to a request to continue or go back.
+/// Returns `None` if the key does neither right now.
 fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequest> {
     if let Some(request) = guide::request_for_key(key, focus)
         && dom::exists(KEYBOARD_GUIDE_SELECTOR)

@@ -152,6 +152,7 @@ impl Runtime {
             Effect::Disconnect => connections.upstream.disconnect(),
             Effect::ToServer(message) => connections.upstream.send(&message),
             Effect::ToHost(message) => connections.upstream.send(&message),
+            Effect::ToOpener(message) => connections.upstream.send(&message),
             Effect::ListenToWindows(id) => connections.listen_to_windows(&id, session),
             Effect::OpenWindow(id) => open_second_window(&id, &session),
             Effect::ToWindows(message) => connections.windows.send(&message),

@@ -77,7 +77,7 @@ pub(super) fn selected_view(
             html! {
                 <DifferencesView
                     {session}
-                    choices={handles.choices.clone()}
+                    chosen={state.main_view.compared}
                     nodes={view_cache.node_ids()}
                     {feed}
                 />

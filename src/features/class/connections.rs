@@ -5,16 +5,17 @@
 use std::cell::RefCell;
 
 use gloo_events::EventListener;
-use kvorum_server_protocol::{FromPage, FromParticipant, LIMITS, ToParticipant, read, write};
+use kvorum_server_protocol::{FromPage, LIMITS, ToParticipant, read, write};
 use serde::Serialize;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::{clock, dom, storage, tab, viewport};
 use crate::features::class::FOLLOW_PARAMETER;
-use crate::features::class::state::WindowEvent;
+use crate::features::class::state::{FromWindow, WindowEvent};
 use crate::model::Event;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::class::{Followers, HostFocus};
+use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::Highlight;
 use crate::model::server::ServerEvent;
 use crate::model::startup::{Role, StorageKey};
@@ -87,17 +88,20 @@ impl Connections {
         self.upstream.connection.replace(Some(connection));
     }
 
-    /// Listens for heartbeats from second windows, which send them as `Join` messages.
+    /// Listens for the heartbeats and keys of second windows.
     #[inline(never)]
     pub(crate) fn listen_to_windows(&self, channel_id: &str, session: Session) {
         let on_event = move |event| {
-            if let ConnectionEvent::Message(bytes) = event
-                && let Ok(FromParticipant::Join { id, .. }) =
-                    read(&bytes, LIMITS.participant_message_bytes)
-            {
-                // Browsers throttle the timers of a hidden tab, so the app's clock has to catch up.
-                session.send(Event::Upkeep(clock::now_ms()));
-                session.send(WindowEvent::Heartbeat(id));
+            let ConnectionEvent::Message(bytes) = event else { return };
+            match read(&bytes, LIMITS.participant_message_bytes) {
+                Ok(FromWindow::Heartbeat(id)) => {
+                    // Browsers throttle a hidden tab's timers, so the app's clock has to catch up.
+                    session.send(Event::Upkeep(clock::now_ms()));
+                    session.send(WindowEvent::Heartbeat(id));
+                }
+                Ok(FromWindow::Next) => session.send(GuideRequest::Next),
+                Ok(FromWindow::Back) => session.send(GuideRequest::Back),
+                Err(_) => {}
             }
         };
 

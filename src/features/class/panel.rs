@@ -59,6 +59,7 @@ pub(crate) fn ClassPanel(Props { opening, session, class }: &Props) -> Html {
     let controls = match hosted {
         Some(hosted) if hosted.has_ended => class_ended_notice(),
         Some(hosted) => class_controls(hosted, &typed_question, &on_command, &on_ask),
+        None if session.state().is_class_hosted_elsewhere() => other_tab_notice(),
         None => no_class_notice(),
     };
 
@@ -91,6 +92,16 @@ fn class_ended_notice() -> Html {
             <b>{ "The class has ended." }</b>
             { " Everyone keeps a copy of the cluster. To start another class, restart Kvorum in \
                your terminal." }
+        </p>
+    }
+}
+
+fn other_tab_notice() -> Html {
+    html! {
+        <p class="message-box">
+            <b>{ "The students aren't following this tab." }</b>
+            { " Only one tab can host a class. To teach from here, close the other tab, and open \
+               the host address from your terminal in this one." }
         </p>
     }
 }
@@ -130,7 +141,8 @@ fn class_controls(
 }
 
 fn footer(can_end_class: bool, on_end: Callback<()>, session: &Session) -> Html {
-    let on_open_window = session.sender().reform(|_| WindowEvent::Open);
+    // The dialog would keep the remote's keys from reaching the lesson.
+    let on_open_window = close_then_send(session).reform(|_| WindowEvent::Open);
     html! {
         <div class="dialog-foot">
             <button

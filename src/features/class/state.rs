@@ -9,9 +9,19 @@ use kvorum_determinism::rng::Rng;
 use kvorum_playground::Playground;
 use kvorum_script::RealClient;
 use kvorum_server_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
+use serde::{Deserialize, Serialize};
 
 /// If either window hears nothing from the other for this long, it assumes that it was closed.
 pub(crate) const HEARTBEAT_TIMEOUT_MS: f64 = 7_000.0;
+
+/// A message from a second window to the tab that opened it.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum FromWindow {
+    Heartbeat(String),
+    /// The presenter pressed a key while the window had the focus, as it does once it's opened.
+    Next,
+    Back,
+}
 
 pub(crate) enum WindowEvent {
     /// The teacher has asked for a second window.

@@ -19,8 +19,7 @@ use crate::ui::widgets::question::answer_buttons;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
-pub(super) const EXIT_TITLE: &str =
-    "Exit and keep the cluster, with the lesson's faults cleared (Esc)";
+pub(super) const EXIT_TITLE: &str = "Exit and keep the cluster, with the lesson's faults cleared";
 
 /// The panel's content for one step. `feedback` explains the student's wrong answer.
 #[inline(never)]

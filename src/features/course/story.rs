@@ -23,13 +23,17 @@ pub(crate) struct Props {
 pub(crate) fn StoryPanel(Props { page, caption, is_playing, session }: &Props) -> Html {
     let on_request: &Callback<GuideRequest> = &session.sender();
 
+    // Only the button ends a demonstration, so that one key press too many doesn't.
+    let on_next =
+        if page.is_finished { &on_request.reform(|_| GuideRequest::Leave) } else { on_request };
+
     let parts = GuideParts {
         title: page.title.to_string(),
         beside_title: html! {
             <>
                 <span class="guide-step">{ format!("{} of {}", page.number, page.count) }</span>
                 <div class="guide-small">
-                    { exit_button(on_request, "Exit and keep the cluster (Esc)") }
+                    { exit_button(on_request, "Exit and keep the cluster") }
                 </div>
             </>
         },
@@ -47,7 +51,7 @@ pub(crate) fn StoryPanel(Props { page, caption, is_playing, session }: &Props) -
                 >
                     { "Back" }
                 </button>
-                { next_button(on_request, page.next_label) }
+                { next_button(on_next, page.next_label) }
             </div>
         },
         ..GuideParts::default()

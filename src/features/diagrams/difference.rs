@@ -1,24 +1,23 @@
 //! The *Two states* view, which shows how nodes differ from another node or from a pinned moment.
 //!
-//! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive
-//! a switch to another view.
+//! Equal values are left out.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{NodeDifference, PinView};
 use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
-use yew::{Callback, Event, Html, Properties, component, html, use_force_update};
+use yew::{Callback, Event, Html, Properties, component, html};
 
+use crate::model::layout::main_view::{ComparedNodes, MainViewMessage};
 use crate::ui::session::Session;
-use crate::ui::view_choices::{ComparedNodes, ViewChoices};
 use crate::ui::widgets::difference_table::difference_table;
 use crate::ui::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) choices: ViewChoices,
+    pub(crate) chosen: ComparedNodes,
     pub(crate) nodes: Vec<NodeId>,
     /// Incremented when there are new events, to trigger a render.
     pub(crate) feed: u64,
@@ -26,14 +25,10 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn DifferencesView(props: &Props) -> Html {
-    let Props { session, choices, nodes, .. } = props;
-    let rerender = use_force_update();
+    let Props { session, nodes, .. } = props;
 
-    let chosen = choices.get().compared;
-    let on_choose = callback(choices.clone(), move |choices, compared: ComparedNodes| {
-        choices.change(|choices| choices.compared = compared);
-        rerender.force_update();
-    });
+    let chosen = props.chosen;
+    let on_choose = session.sender().reform(MainViewMessage::Compare);
     let on_subject = on_choose.reform(move |subject| ComparedNodes { subject, ..chosen });
     let on_base = on_choose.reform(move |base| ComparedNodes { base, ..chosen });
 

@@ -34,21 +34,15 @@ pub(crate) fn run(session: &Session, module: ModuleRef, requested_size: Option<u
     let is_same_cluster = session.observed().is_none() && size == current_size;
 
     let current_program = session.playground().program();
-    let result = match current_program {
+    match current_program {
         Some(program) if is_same_cluster && program.source.module().is_some() => {
-            session.apply(Input::Program(Program { source: module.source(), ..program }))
+            session.send(Input::Program(Program { source: module.source(), ..program }));
         }
-        _ => restart_with(session, module, size.min(MAX_MODULE_NODES), seed),
-    };
-    if let Err(error) = result {
-        session.show_problem(error);
+        _ => {
+            let config = ClusterConfig { nodes: size.min(MAX_MODULE_NODES), seed };
+            session.send(Event::NewCluster(config, Some(Box::new(run_on_all_nodes(module)))));
+        }
     }
-}
-
-/// Starts a new cluster in which every node runs `module`.
-fn restart_with(session: &Session, module: ModuleRef, nodes: u32, seed: u64) -> Result<(), String> {
-    session.apply(Input::Restart { nodes, seed })?;
-    session.apply(run_on_all_nodes(module))
 }
 
 fn run_on_all_nodes(module: ModuleRef) -> Input {

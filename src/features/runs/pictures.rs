@@ -121,8 +121,9 @@ fn save_button(props: &Props, picture: Picture, format: ImageFormat) -> Html {
 
 /// Collects the user's settings for each view, so that a picture matches what's on screen.
 fn picture_options(handles: &Handles) -> PictureOptions {
-    let Choices { spacetime_span: spacetime, operations_span: operations, compared, .. } =
+    let Choices { spacetime_span: spacetime, operations_span: operations, .. } =
         handles.choices.get();
+    let compared = handles.session.state().main_view.compared;
     let diff_base = compared.base.map_or(DiffBase::Pin, DiffBase::Node);
     let charts = Some(handles.frame.span());
     PictureOptions { spacetime, operations, charts, compared: (compared.subject, diff_base) }

@@ -4,16 +4,19 @@
 //! server's cluster. The teacher's side of a second window is in `features/class/state.rs`.
 
 pub(crate) mod participant;
+mod subject;
 mod vote;
 
+use kvorum_determinism::time::Time;
 use kvorum_playground::director::Beat;
-use kvorum_playground::view::MessageEnd;
+use kvorum_playground::view::{MessageEnd, Subject};
 use kvorum_raft::NodeId;
+use kvorum_script::recording::{Instant, RunPosition};
 use serde::{Deserialize, Serialize};
 
 use crate::features::blackboard::state::BoardView;
 use crate::model::AppState;
-use crate::model::layout::main_view::{Highlight, ViewMode};
+use crate::model::layout::main_view::{ComparedNodes, Highlight, ViewMode};
 use crate::model::layout::panels::Tab;
 use crate::model::layout::screen::Mode;
 
@@ -26,8 +29,11 @@ pub(crate) struct HostFocus {
     pub(crate) tab: Tab,
     /// The node that the inspector shows.
     pub(crate) inspected: Option<NodeId>,
-    /// The nodes that a lesson mentions or whose menu is open.
-    pub(crate) named: Vec<NodeId>,
+    /// What the lesson's step or the caption is about.
+    #[serde(with = "subject")]
+    pub(crate) subject: Subject,
+    pub(crate) compared: ComparedNodes,
+    pub(crate) pin: Option<HostPin>,
     pub(crate) pointed: Option<Highlight>,
     /// The caption below the cluster.
     pub(crate) sentence: String,
@@ -39,6 +45,25 @@ pub(crate) struct HostFocus {
     pub(crate) board: Option<BoardView>,
     /// The text of the board that was loaded into the cluster, if any.
     pub(crate) played_board: Option<String>,
+}
+
+/// The moment that the host has pinned in order to compare others with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum HostPin {
+    Here {
+        events: u64,
+        at: Time,
+        done: usize,
+    },
+    /// Followers can't replay another branch, so they keep the pin from when they were showing it.
+    InOtherBranch,
+}
+
+impl HostPin {
+    fn position(self) -> Option<RunPosition> {
+        let Self::Here { events, at, done } = self else { return None };
+        Some(RunPosition { instant: Instant { events, at }, done })
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -56,6 +81,33 @@ impl AppState {
     /// What the host is looking at, if this tab is following one.
     pub(super) fn followed_focus(&self) -> Option<&HostFocus> {
         self.participant().filter(|view| view.follows()).map(|view| &view.host)
+    }
+
+    /// What the host is highlighting, if this tab is following one.
+    pub(crate) fn followed_subject(&self) -> Option<Subject> {
+        let host = self.followed_focus()?;
+
+        // Students who can send requests need their boxes for their own.
+        if self.own_client().is_some() && !host.refuses_requests {
+            return Some(Subject { request: None, client: false, ..host.subject.clone() });
+        }
+        Some(host.subject.clone())
+    }
+
+    /// This tab's pin, as its followers receive it.
+    pub(crate) fn pin_for_followers(&self) -> Option<HostPin> {
+        let spot = self.playground.pin()?.spot;
+        if spot.branch != self.playground.branch() {
+            return Some(HostPin::InOtherBranch);
+        }
+
+        let RunPosition { instant: Instant { events, at }, done } = spot.position;
+        Some(HostPin::Here { events, at, done })
+    }
+
+    /// Whether this tab was opened to host a class, but the students aren't following it.
+    pub(crate) fn is_class_hosted_elsewhere(&self) -> bool {
+        self.startup.is_class_host() && self.server.class().is_none() && self.server.is_bystander()
     }
 
     /// The client number and name of each participant in the class that this tab hosts or has

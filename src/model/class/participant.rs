@@ -10,9 +10,9 @@ use kvorum_server_protocol::{
     inputs_for_mirror, read, tidy, write,
 };
 
-use crate::features::class::state::HEARTBEAT_TIMEOUT_MS;
-use crate::model::class::HostFocus;
+use crate::features::class::state::{FromWindow, HEARTBEAT_TIMEOUT_MS};
 use crate::model::class::vote::Vote;
+use crate::model::class::{HostFocus, HostPin};
 use crate::model::event::Visibility;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::layout::screen::Mode;
@@ -133,11 +133,14 @@ impl Participant {
         }
     }
 
-    /// The effect that sends a `Join` message, which also serves to change the participant's name
-    /// and as a second window's heartbeat.
+    /// The effect that announces this tab to the host. Repeating it changes a participant's name,
+    /// and serves as a second window's heartbeat.
     fn join_effect(&self) -> Effect {
-        let ParticipantView { name, client, .. } = &*self.view;
+        let ParticipantView { name, client, is_window, .. } = &*self.view;
         let id = self.id.clone();
+        if *is_window {
+            return Effect::ToOpener(FromWindow::Heartbeat(id));
+        }
         Effect::ToHost(FromParticipant::Join { id, name: name.clone(), client: *client })
     }
 }
@@ -150,6 +153,11 @@ impl AppState {
     /// This participant's client number in the host's cluster, while they're mirroring it.
     pub(crate) fn own_client(&self) -> Option<u32> {
         self.participant().filter(|view| view.follows() && !view.is_window)?.client
+    }
+
+    /// Whether this is a teacher's second window.
+    pub(in crate::model) fn is_second_window(&self) -> bool {
+        self.participant().is_some_and(|view| view.is_window)
     }
 
     /// Joins the class at startup, and restores the participant's private copy if they had one
@@ -301,8 +309,17 @@ impl AppState {
         // On a narrow screen, the Details drawer would cover the cluster.
         let shows_details = focus.mode == Mode::Study && !has_sheets;
         self.follow_host(&focus, shows_details);
+        self.follow_pin(focus.pin);
         self.emit(Effect::Highlight(focus.pointed));
         self.update_participant_view(|view| view.host = focus);
+    }
+
+    fn follow_pin(&mut self, host_pin: Option<HostPin>) {
+        let position = host_pin.and_then(HostPin::position);
+        let has_moved = self.playground.pin().map(|pin| pin.spot.position) != position;
+        if has_moved && host_pin != Some(HostPin::InOtherBranch) {
+            self.update_mirror(MirrorUpdate::Pin(position));
+        }
     }
 
     /// Shows the latest state of the class, which may include a new question.
@@ -438,6 +455,12 @@ impl AppState {
         &mut self,
         request: &ClientRequest,
     ) -> Result<(), String> {
+        if self.is_second_window() {
+            return Err(
+                "This window only shows the cluster. Send requests from the main one.".into()
+            );
+        }
+
         let message = FromParticipant::Request(request.to_string());
         if self.participant().is_none_or(|view| view.status != Connection::Following) {
             return Err(

@@ -84,7 +84,8 @@ impl AppState {
     /// focus. The code editor needs those keys for scrolling.
     pub(crate) fn accepts_remote(&self) -> bool {
         let has_steps = matches!(self.activity, Activity::Lesson(_) | Activity::Tour(_));
-        (has_steps || self.shows_story() || self.is_lecturing()) && !self.is_editor_open()
+        (has_steps || self.is_second_window() || self.shows_story() || self.is_lecturing())
+            && !self.is_editor_open()
     }
 
     /// Whether the blackboard is covering an active lesson.
@@ -160,7 +161,7 @@ impl AppState {
         if !is_part_finished {
             return false;
         }
-        self.begin_part(position.next(), 1);
+        self.handle(GuideRequest::TurnToPart(position.next()).into());
         true
     }
 
@@ -191,7 +192,7 @@ impl AppState {
         }
 
         let previous = PlanPosition { part: position.part - 1, ..position };
-        self.begin_part(previous, LAST_STEP);
+        self.handle(GuideRequest::TurnToPart(previous).into());
         true
     }
 
@@ -202,7 +203,7 @@ impl AppState {
         if let Some(end) = self.plan_end {
             self.notice.take_if(|notice| notice.text == END_OF_LECTURE);
             let last_part = PlanPosition { part: end.part.saturating_sub(1), ..end };
-            self.begin_part(last_part, LAST_STEP);
+            self.handle(GuideRequest::TurnToPart(last_part).into());
         }
     }
 
@@ -226,6 +227,18 @@ impl AppState {
                 position.prompt_notice().unwrap_or_else(|| Notice::info(PROJECTOR_QUESTION));
             self.show_notice(notice.with_offer(Offer::Projector));
         }
+    }
+
+    /// Whether `position` comes after the part that the teacher is in.
+    pub(in crate::model) fn is_ahead_in_plan(&self, position: PlanPosition) -> bool {
+        self.plan.is_some_and(|current| current.part < position.part)
+    }
+
+    /// Starts a later part from its first step, or an earlier one from its last.
+    #[inline(never)]
+    pub(super) fn steer_to_part(&mut self, position: PlanPosition) {
+        let step = if self.is_ahead_in_plan(position) { 1 } else { LAST_STEP };
+        self.begin_part(position, step);
     }
 
     /// Stops offering projector mode, once the teacher has accepted the offer or moved on.

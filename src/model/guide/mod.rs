@@ -18,6 +18,7 @@ use kvorum_playground::view::Status;
 use kvorum_playground::{Input, Problem, Speed};
 use kvorum_sim::cluster::Action;
 
+use crate::features::class::state::FromWindow;
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, PendingStart};
@@ -95,12 +96,17 @@ impl AppState {
 
     /// Routes a request to the class, the lecture, or the current activity.
     pub(super) fn on_guide_request(&mut self, request: GuideRequest) {
-        // A participant mirrors the host's cluster, so all they can do is answer questions.
         if self.is_mirror() {
-            if let GuideRequest::Answer(Some(choice)) = request {
-                self.on_participant_event(ParticipantEvent::Answer(choice));
-            } else if request.begins_run() {
-                self.show_error(&Problem::IsMirror);
+            return self.steer_mirror(&request);
+        }
+
+        if matches!(request, GuideRequest::Next | GuideRequest::Back)
+            && let Some(asked_about) = self.unconfirmed_remote_key()
+        {
+            if request == asked_about {
+                self.confirm();
+            } else {
+                self.close_confirmation();
             }
             return;
         }
@@ -112,6 +118,22 @@ impl AppState {
         let is_handled = self.is_lecturing() && self.steer_lecture(&request);
         if !is_handled {
             self.run_guide_request(request);
+        }
+    }
+
+    /// Handles a request in a tab that mirrors another. A student can only answer questions, and a
+    /// second window passes the remote's keys on to the teacher's tab.
+    #[inline(never)]
+    fn steer_mirror(&mut self, request: &GuideRequest) {
+        let is_window = self.is_second_window();
+        match *request {
+            GuideRequest::Next if is_window => self.emit(Effect::ToOpener(FromWindow::Next)),
+            GuideRequest::Back if is_window => self.emit(Effect::ToOpener(FromWindow::Back)),
+            GuideRequest::Answer(Some(choice)) => {
+                self.on_participant_event(ParticipantEvent::Answer(choice));
+            }
+            _ if request.begins_run() => self.show_error(&Problem::IsMirror),
+            _ => {}
         }
     }
 
@@ -130,6 +152,7 @@ impl AppState {
             (GuideRequest::BeginFile(file, step), _) => self.begin_file(&file, step, false),
             (GuideRequest::BeginAtStartup(file, step), _) => self.begin_file(&file, step, true),
             (GuideRequest::BeginPart(position), _) => self.begin_plan(position),
+            (GuideRequest::TurnToPart(position), _) => self.steer_to_part(position),
             (GuideRequest::ShowHomework, _) => self.show_homework(self.plan),
             (GuideRequest::Build(id), _) => self.select_exercise(Some(id)),
             (GuideRequest::StopBuilding, _) => self.select_exercise(None),
@@ -162,7 +185,7 @@ impl AppState {
 
     /// Whether a teacher is presenting this tab to a room or a live class.
     pub(super) fn has_audience(&self) -> bool {
-        self.plan.is_some() || self.server.class().is_some() || self.appearance.screen.projector
+        self.plan.is_some() || self.is_followed() || self.appearance.screen.projector
     }
 
     /// Applies a request to the active lesson.
@@ -308,7 +331,7 @@ impl AppState {
         let next_step = tour.next(&self.shown().view());
         match next_step {
             Some(step) => self.show_tour_step(step),
-            None => self.begin_course_entry(LESSONS[0].id, 1),
+            None => self.handle(GuideRequest::Begin(LESSONS[0].id).into()),
         }
     }
 

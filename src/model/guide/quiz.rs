@@ -16,7 +16,7 @@ impl AppState {
     /// no score.
     pub(crate) fn score(&self) -> Option<QuizScore> {
         let Activity::Lesson(lesson) = &self.activity else { return None };
-        if self.has_audience() || self.second_window.is_open() {
+        if self.has_audience() {
             return None;
         }
         lesson.quiz.score()

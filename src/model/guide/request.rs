@@ -22,6 +22,8 @@ pub(crate) enum GuideRequest {
     BeginAtStartup(Rc<CourseFile>, usize),
     /// Starts a lecture plan at this part.
     BeginPart(PlanPosition),
+    /// Moves to the next part of the plan, or back to the end of the previous one.
+    TurnToPart(PlanPosition),
     /// Shows the link to the homework of the current lecture plan.
     ShowHomework,
     /// Opens the *Build it* exercise with this ID.

@@ -9,6 +9,8 @@ use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
 use crate::model::class::HostFocus;
+use crate::model::guide::activity::Activity;
+use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, Note, Popup, PopupChange, ViewMode};
 use crate::model::layout::panels::{PanelMessage, Sheet, Tab};
 use crate::model::layout::screen::{Drawer, Mode, Screen};
@@ -227,13 +229,21 @@ impl AppState {
         self.on_code_mode_change();
     }
 
-    /// Stores the view, the tab, and the selected node so that they survive a reload.
+    /// Stores the view, the tab, the selected node, projector mode, and the place in a
+    /// demonstration, so that they survive a reload.
     pub(in crate::model) fn store_view(&mut self) {
         let view_index = self.main_view.view_mode as u8;
         let tab_index = self.panels.tab as u8;
         // Node IDs start at 1, so 0 means that nothing is selected.
         let node_id = self.panels.selected.map_or(0, |node| node.0);
-        self.store(StorageKey::View, Some(format!("{view_index} {tab_index} {node_id}")));
+        let projector = u8::from(self.appearance.screen.projector);
+        let text = format!("{view_index} {tab_index} {node_id} {projector}");
+        self.store(StorageKey::View, Some(text));
+
+        // While the run is loading, its demonstration has yet to come back.
+        if !self.is_loading() {
+            self.store(StorageKey::Demonstration, self.playground.story_place());
+        }
     }
 
     /// Restores what [`Self::store_view`] stored, using the default for anything that's missing or
@@ -250,6 +260,9 @@ impl AppState {
         self.main_view.view_mode = view_mode.copied().unwrap_or_default();
         self.panels.tab = tab.copied().unwrap_or_default();
         self.panels.selected = node_id.filter(|id| *id > 0).map(NodeId);
+        if let Some(projector) = next_number() {
+            self.appearance.screen.projector = projector != 0;
+        }
     }
 
     /// Turns projector mode on or off. During a lesson, this also closes any open drawers.
@@ -270,6 +283,7 @@ impl AppState {
         if self.main_view.view_mode != host.view_mode {
             self.main_view.update(MainViewMessage::View(host.view_mode));
         }
+        self.main_view.compared = host.compared;
 
         if opens_drawers {
             if let Some(node) = host.inspected {
@@ -431,7 +445,8 @@ impl AppState {
     }
 
     /// Handles the Escape key by closing the topmost layer: a dialog, a popup, the answer to
-    /// *Why?*, a sheet on a phone, a notice, or the note.
+    /// *Why?*, a sheet on a phone, the tour, a notice, or the note. It never ends a lesson or a
+    /// demonstration, because a presenter's remote sends it too.
     pub(in crate::model) fn close_topmost(&mut self, has_sheet: bool) {
         // Dialogs normally handle Escape themselves, but this one may not have rendered yet.
         if self.panels.dialog.is_some() {
@@ -451,6 +466,8 @@ impl AppState {
 
         if has_sheet {
             self.panels.sheet = None;
+        } else if matches!(self.activity, Activity::Tour(_)) {
+            self.run_guide_request(GuideRequest::Leave);
         } else if self.notice().is_some() {
             self.dismiss_notice();
         } else {

@@ -69,6 +69,15 @@ pub(crate) enum Highlight {
     Instant(Time),
 }
 
+/// Which nodes the *Two states* view compares, and with what.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ComparedNodes {
+    /// The node to compare, or `None` for all nodes.
+    pub(crate) subject: Option<NodeId>,
+    /// The node to compare it with. `None` means the pinned moment, or the leader if there is none.
+    pub(crate) base: Option<NodeId>,
+}
+
 /// A part of a node's card that has an explanation. Rows are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CardPart {
@@ -135,6 +144,7 @@ pub(crate) enum MainViewMessage {
     Open(Option<Popup>),
     /// Replaces the note. An empty note removes it.
     Note(Note),
+    Compare(ComparedNodes),
 }
 
 /// A change that has to move the keyboard focus. Replacing one popup with another doesn't count.
@@ -152,6 +162,7 @@ pub(crate) struct MainView {
     pub(crate) note: Note,
     /// The key that the user clicked to open the Data view.
     pub(crate) key: Option<String>,
+    pub(crate) compared: ComparedNodes,
     /// Whether the open popup paused the cluster and should resume it when it closes.
     pub(in crate::model) resumes_on_close: bool,
 }
@@ -177,6 +188,10 @@ impl MainView {
             }
             MainViewMessage::Note(note) => {
                 self.note = note;
+                None
+            }
+            MainViewMessage::Compare(compared) => {
+                self.compared = compared;
                 None
             }
         }

@@ -1,13 +1,20 @@
 //! Asks the user to confirm an event that could harm HTTP clients, either by rolling back writes
 //! that were already acknowledged or by changing a live store.
 
+use kvorum_playground::view::StoryMove;
 use kvorum_playground::{Input, demonstrations};
+use kvorum_practice::Watch;
 use kvorum_raft::store::Key;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
+use crate::features::blackboard::state::BoardEvent;
+use crate::features::practice::state::PracticeEvent;
+use crate::model::editor::EditorEvent;
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
+use crate::model::run::origin::RunSource;
 use crate::model::{AppState, Effect, Event};
 
 /// What [`Dialog::Confirmation`] asks the user to agree to.
@@ -59,6 +66,21 @@ impl AppState {
     /// Whether the confirmation dialog is open.
     pub(crate) fn is_confirmation_open(&self) -> bool {
         self.panels.dialog == Some(Dialog::Confirmation)
+    }
+
+    /// If the dialog is asking about a key of the presenter's remote, returns that key's request.
+    /// Pressing the same key again confirms it.
+    pub(crate) fn unconfirmed_remote_key(&self) -> Option<GuideRequest> {
+        if !self.is_confirmation_open() {
+            return None;
+        }
+
+        let is_forward = match self.unconfirmed_event.as_ref()? {
+            Event::Guide(GuideRequest::TurnToPart(position)) => self.is_ahead_in_plan(*position),
+            Event::Input(Input::Story(story_move)) => *story_move == StoryMove::Next,
+            _ => return None,
+        };
+        Some(if is_forward { GuideRequest::Next } else { GuideRequest::Back })
     }
 
     /// Closes the confirmation dialog if it's open, and returns the event that it was asking about.
@@ -121,10 +143,57 @@ impl AppState {
 
         // In lessons and shared runs, the clients are part of the recording, so no real client
         // depends on their writes.
-        if self.activity.is_course() || self.is_only_visiting() || self.observation().is_some() {
+        if self.activity.is_course() || self.is_only_visiting() {
             return None;
         }
-        self.risk_to_writes(event)
+        if self.opens_another_run(event) {
+            return Some(self.loss_of_all_writes());
+        }
+
+        // A recording only covers the cluster, and other events go to that recording.
+        if self.observation().is_some() { None } else { self.risk_to_writes(event) }
+    }
+
+    /// Whether `event` replaces the cluster with a file, a link, a lesson, a program, or the like.
+    fn opens_another_run(&self, event: &Event) -> bool {
+        // Editing and testing a program replaces its run all the time.
+        let has_program = self.playground.program().is_some();
+        if has_program && self.is_editor_open() {
+            return false;
+        }
+
+        match event {
+            Event::Input(input) | Event::Try(input) => match input {
+                Input::Open(_) | Input::Restart { .. } => true,
+                Input::Program(_) => !has_program,
+                _ => false,
+            },
+            Event::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
+            Event::Guide(request) => self.guide_replaces_run(request),
+            Event::Demonstrate(demonstration) => self.needs_new_cluster(*demonstration),
+            Event::Practice(PracticeEvent::Watch) => {
+                matches!(self.practice.watch(), Some(Watch::Run { .. }))
+            }
+            Event::Key(Shortcut::Counterexample(_))
+            | Event::Board(BoardEvent::LoadIntoCluster | BoardEvent::StartWalkthrough(_))
+            | Event::Editor(EditorEvent::Preview(..)) => true,
+            _ => false,
+        }
+    }
+
+    /// Whether `request` starts a guide on a new cluster. Resuming one after a reload doesn't count.
+    fn guide_replaces_run(&self, request: &GuideRequest) -> bool {
+        use WalkthroughRequest::{RecordAfter, RecordNew, Share};
+
+        match request {
+            GuideRequest::Tour => self.playground.view().summary.leader.is_some(),
+            GuideRequest::BeginPart(position) | GuideRequest::TurnToPart(position) => {
+                position.get().is_some_and(|part| part.id.is_some())
+            }
+            GuideRequest::Walkthrough(RecordNew | RecordAfter(..) | Share(_))
+            | GuideRequest::FindCounterexample(_) => true,
+            request => request.opens_guide(),
+        }
     }
 
     /// Checks whether `event` would replace the live store's cluster, or change it in a way that
@@ -154,10 +223,13 @@ impl AppState {
                 return Some(self.loss_of_all_writes());
             }
             Event::Input(input) | Event::Try(input) => playground.writes_taken_back(input),
-            // Like any action, these start a new branch if the user has rewound.
-            Event::Key(Shortcut::AddNode | Shortcut::AddClient | Shortcut::ByHand) => {
-                playground.writes_taken_back(&Input::Fork)
-            }
+            // Like any action, these leave the future behind if the user has rewound.
+            Event::Key(
+                Shortcut::AddNode
+                | Shortcut::AddClient
+                | Shortcut::ByHand
+                | Shortcut::CompareRule(_),
+            ) => playground.writes_taken_back(&Input::Fork),
             Event::Key(Shortcut::Undo) if !self.has_started_over() => {
                 playground.writes_taken_back(&Input::Undo)
             }

@@ -17,20 +17,26 @@ impl AppState {
             && matches!(self.activity, Activity::Free { .. })
             && self.observation().is_none()
             && self.appearance.screen.embed.is_none()
-            && !self.server.is_store()
+            && !self.server.shows_store()
     }
 
-    /// Sets up a demonstration on the current cluster and plays it, or explains why that isn't
-    /// possible.
+    /// Whether a demonstration would start on a new cluster, because the one on screen doesn't suit
+    /// it. Only those with clients do that, because they're offered everywhere.
+    pub(super) fn needs_new_cluster(&self, demonstration: Demonstration) -> bool {
+        let is_free = !self.activity.is_course()
+            && self.observation().is_none()
+            && !self.server.shows_store();
+        Demonstration::OF_CLIENTS.contains(&demonstration)
+            && !(is_free && demonstrations::can_start_story(&self.playground))
+    }
+
+    /// Sets up a demonstration and plays it, or explains why that isn't possible.
+    #[inline(never)]
     pub(in crate::model) fn start_demonstration(&mut self, demonstration: Demonstration) {
-        if !self.offers_demonstrations() {
-            return self.show_problem("Demonstrations only work on your own simulated cluster.");
-        }
-        if let Err(error) = demonstrations::start(&mut self.playground, demonstration) {
-            return self.show_notice(Notice::refusal(sentence(&error.to_string())));
+        if let Err(reason) = self.set_up_demonstration(demonstration) {
+            return self.show_notice(Notice::refusal(reason));
         }
 
-        self.adopt_run();
         if self.shows_story() {
             // It waits at its first step until the user moves on.
             self.main_view.view_mode = ViewMode::Cluster;
@@ -38,5 +44,35 @@ impl AppState {
         } else {
             self.apply_or_notify(Input::Play);
         }
+    }
+
+    fn set_up_demonstration(&mut self, demonstration: Demonstration) -> Result<(), String> {
+        if matches!(self.activity, Activity::Recording(_)) {
+            return Err(
+                "Finish recording your walkthrough before you start a demonstration.".into()
+            );
+        }
+        let is_of_clients = Demonstration::OF_CLIENTS.contains(&demonstration);
+        if self.is_live() || !(is_of_clients || self.offers_demonstrations()) {
+            return Err("Demonstrations only work on your own simulated cluster.".into());
+        }
+
+        let needs_new_cluster = self.needs_new_cluster(demonstration);
+        if needs_new_cluster {
+            let fallback_seed = self.random_seed();
+            let options = self.startup.start_options(fallback_seed);
+            self.apply_for_user(Input::Restart { nodes: options.nodes, seed: options.seed })?;
+        }
+        if !matches!(self.activity, Activity::Free { .. }) {
+            self.leave_activity();
+        }
+
+        demonstrations::start(&mut self.playground, demonstration)
+            .map_err(|error| sentence(&error.to_string()))?;
+        // A cluster that was set aside stays on offer.
+        if !needs_new_cluster {
+            self.adopt_run();
+        }
+        Ok(())
     }
 }

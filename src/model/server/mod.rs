@@ -15,8 +15,8 @@ pub(crate) mod store;
 
 use std::rc::Rc;
 
-use kvorum_course::LessonQuestions;
-use kvorum_playground::SavedRun;
+use kvorum_course::{Entry, LessonQuestions};
+use kvorum_playground::{Input, SavedRun};
 use kvorum_script::RealClient;
 use kvorum_server_protocol::{
     ClassQuestion, Command, Extent, FromPage, FromServer, HostView, LiveRun, OfferedRun, Position,
@@ -27,8 +27,9 @@ use self::requests::Requests;
 use self::store::Store;
 use crate::model::class::Followers;
 use crate::model::event::Visibility;
+use crate::model::guide::request::GuideRequest;
 use crate::model::notice::{Notice, Offer};
-use crate::model::run::origin::RunSource;
+use crate::model::run::origin::{Origin, RunSource};
 use crate::model::startup::Role;
 use crate::model::{AppState, Effect, Event};
 
@@ -130,6 +131,11 @@ impl ServerSession {
     /// Whether HTTP clients are using another tab's cluster.
     pub(crate) fn is_hosted_by_other_tab(&self) -> bool {
         matches!(self.run_owner, RunOwner::OtherTab { .. })
+    }
+
+    /// Whether the server has answered this tab's offer without making it the host.
+    pub(super) fn is_bystander(&self) -> bool {
+        matches!(self.run_owner, RunOwner::NoServer | RunOwner::Store)
     }
 
     /// Whether HTTP clients are using the run on screen, or will be once the server is reachable
@@ -378,7 +384,12 @@ impl AppState {
             return;
         }
 
-        if prefers_own_run {
+        if let Some(request) = self.request_in_url(&own_run) {
+            // The request waits for the server's run, and then asks before it discards the writes.
+            self.leave_activity();
+            self.load_server_run(live);
+            self.handle_or_queue(request);
+        } else if prefers_own_run {
             self.save_other_run("Cluster used by HTTP clients", live.text);
             self.server.conflict_notice = Some(
                 "HTTP clients are now using this cluster. You can find the one they wrote to \
@@ -396,6 +407,25 @@ impl AppState {
             );
         }
         self.emit(Effect::Render);
+    }
+
+    /// If the user has just entered a URL that names a run, a lesson, or a seed, returns the event
+    /// that opens it. `own_run` is the run on screen.
+    fn request_in_url(&self, own_run: &SavedRun) -> Option<Event> {
+        let startup = &self.startup;
+        if !self.server.is_run_from_url || startup.is_reload || self.has_pending_user_events() {
+            return None;
+        }
+
+        if let Some(link) = &startup.link {
+            return matches!(self.origin, Origin::Shared(_)).then(|| Event::Link(link.clone()));
+        }
+        if self.activity.is_course() {
+            let (entry, step) = Entry::asked_for(|name| startup.parameter(name)).ok()??;
+            return Some(GuideRequest::BeginAtStep(entry.id, step).into());
+        }
+        let is_plain_cluster = startup.parameter("seed").is_some() && !self.has_or_resumes_course();
+        is_plain_cluster.then(|| Input::open(own_run.clone()).into())
     }
 
     /// Replaces the current run with the server's, and closes any confirmation dialog about the old

@@ -207,8 +207,9 @@ impl AppState {
             store.has_consent = previous.has_consent && previous.location == store.location;
             previous.state
         });
-        let prefers_own_run =
-            std::mem::take(&mut self.server.is_run_from_url) || self.activity.owns_run();
+        let prefers_own_run = std::mem::take(&mut self.server.is_run_from_url)
+            || self.activity.owns_run()
+            || self.has_or_resumes_story();
         self.server.store = Some(store);
         self.server.run_owner = RunOwner::Store;
         self.server.was_last_host = false;

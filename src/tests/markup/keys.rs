@@ -5,6 +5,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
 use super::follower;
+use crate::features::course::guide::request_for_key;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
 
@@ -106,4 +107,9 @@ fn no_key_is_bound_to_two_shortcuts() {
         assert!(!bound.contains(&key), "{key} is bound twice");
         bound.push(key);
     }
+}
+
+#[test]
+fn escape_does_not_end_a_lesson_because_remotes_send_it() {
+    assert_eq!(request_for_key("Escape", Focus::Elsewhere), None);
 }

@@ -1,16 +1,25 @@
 //! An app that follows another one, either as a second window or as a participant in a class.
 
+use std::fmt::Debug;
+
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::{Input, Playground};
+use kvorum_playground::view::{EntryRange, MessageFilter, Subject, View};
+use kvorum_playground::{DiffBase, Input, Playground};
+use kvorum_raft::{MessageKind, NodeId};
 use kvorum_server_protocol::{
-    ClassQuestion, ClassView, Extent, FromParticipant, ToParticipant, UpdateTracker,
+    ClassQuestion, ClassView, Extent, FromParticipant, FromServer, HostView, StoreLocation,
+    ToParticipant, UpdateTracker, write,
 };
 
 use super::{action, run_state};
-use crate::features::class::state::WindowEvent;
+use crate::features::class::state::{FromWindow, WindowEvent};
+use crate::model::class::HostFocus;
 use crate::model::class::participant::{Connection, ParticipantEvent};
 use crate::model::event::Visibility;
+use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Shortcut;
+use crate::model::server::ServerEvent;
 use crate::model::startup::{Role, StartupContext, StorageKey};
 use crate::model::{AppState, Effect, Event};
 
@@ -72,7 +81,7 @@ fn a_second_window_mirrors_its_host_until_the_heartbeats_stop() {
         let upkeep = || Event::Upkeep(f64::from(second) * 1_000.0);
         let mut effects = host.update(upkeep());
         for effect in window.update(upkeep()) {
-            if let Effect::ToHost(FromParticipant::Join { id, .. }) = effect {
+            if let Effect::ToOpener(FromWindow::Heartbeat(id)) = effect {
                 effects.extend(host.update(WindowEvent::Heartbeat(id).into()));
             }
         }
@@ -90,6 +99,102 @@ fn a_second_window_mirrors_its_host_until_the_heartbeats_stop() {
     host.update(Event::Upkeep(20_000.0));
     window.update(Event::Upkeep(20_000.0));
     assert_eq!((host.second_window.is_open(), status(&window)), (false, Connection::Disconnected));
+}
+
+#[test]
+fn a_second_window_passes_on_the_remotes_keys_but_a_student_does_not() {
+    for (window, is_passed_on) in [(Some("1".into()), true), (None, false)] {
+        let mut follower = start(Role::Participant { window }, &[]);
+
+        let effects = follower.update(GuideRequest::Next.into());
+
+        let is_next = |effect: &Effect| matches!(effect, Effect::ToOpener(FromWindow::Next));
+        assert_eq!(effects.iter().any(is_next), is_passed_on);
+    }
+}
+
+/// The names of the two sides of a comparison, where they diverge, and what the second one shows.
+fn comparison(state: &AppState) -> Option<impl PartialEq + Debug + use<>> {
+    let View { comparison, branches, .. } = state.playground.view();
+    let comparison = comparison?;
+    let names = [state.playground.branch(), comparison.with].map(|it| branches[it].name.clone());
+    Some((names, comparison.parting?, state.playground.other_view()?.nodes))
+}
+
+#[test]
+fn a_follower_sees_both_sides_of_a_comparison_for_as_long_as_the_host_does() {
+    let mut host = start(Role::Alone, &[]);
+    let mut follower = start(Role::Participant { window: None }, &[]);
+    let mut tracker = UpdateTracker::new(Extent::Branch);
+
+    let steps: [(Event, bool); 5] = [
+        (Shortcut::Counterexample(0).into(), true),
+        (Input::SeekEnd.into(), true),
+        (Input::Compare(None).into(), false),
+        (Input::Branch(1).into(), false),
+        (Input::Compare(Some(0)).into(), true),
+    ];
+    for (index, (event, is_comparing)) in steps.into_iter().enumerate() {
+        host.update(event);
+        host.update(Input::Pause.into());
+        (0..10).for_each(|_| drop(host.update(Event::Tick(RealTime::from_millis(16)))));
+        if let Some(news) = tracker.news(&host.playground) {
+            receive(&mut follower, ToParticipant::Shows(news));
+        }
+
+        assert_eq!(comparison(&host).is_some(), is_comparing, "step {index}");
+        assert_eq!(comparison(&follower), comparison(&host), "step {index}");
+    }
+}
+
+#[test]
+fn a_follower_highlights_and_pins_what_the_host_does() {
+    let mut host = start(Role::Alone, &[]);
+    for input in [Input::Pause, Input::Step, Input::Pin(true), Input::Act(action("kill n2"))] {
+        host.update(input.into());
+    }
+    let subject = Subject {
+        entries: vec![EntryRange { first: 2, last: 3, node: Some(NodeId(1)), term: None }],
+        message: Some(MessageFilter { kind: MessageKind::RequestVote, from: None, to: None }),
+        progress: true,
+        ..Subject::default()
+    };
+    let focus = HostFocus {
+        subject: subject.clone(),
+        pin: host.pin_for_followers(),
+        ..HostFocus::default()
+    };
+
+    let mut window = start(Role::Participant { window: Some("1".into()) }, &[]);
+    let news = UpdateTracker::new(Extent::Branch).news(&host.playground).expect("the whole run");
+    receive(&mut window, ToParticipant::Shows(news));
+    receive(&mut window, ToParticipant::Look(write(&focus)));
+
+    let since_pin = |state: &AppState| state.playground.differences(None, DiffBase::Pin);
+    assert!(!since_pin(&host).is_empty());
+    assert_eq!((since_pin(&window), window.followed_subject()), (since_pin(&host), Some(subject)));
+}
+
+#[test]
+fn a_host_tab_that_the_server_turns_down_knows_that_the_class_is_elsewhere() {
+    let role = Role::Host {
+        token: "secret".into(),
+        was_host_before_reload: false,
+        is_server_starting: false,
+    };
+    let startup =
+        StartupContext { role, saves_runs: true, has_deferred: true, ..Default::default() };
+    let mut tab = AppState::new(startup);
+    tab.update(Event::Start);
+    assert!(!tab.is_class_hosted_elsewhere());
+
+    for message in [FromServer::Location(Some(StoreLocation::Memory)), FromServer::Hosted] {
+        tab.update(ServerEvent::Message(message).into());
+    }
+    assert!(tab.is_class_hosted_elsewhere());
+
+    tab.update(ServerEvent::Message(FromServer::Class(HostView::default())).into());
+    assert!(!tab.is_class_hosted_elsewhere());
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! An app whose cluster handles the requests that HTTP clients send to the server.
 
 use kvorum_determinism::time::Time;
+use kvorum_playground::director::Demonstration;
 use kvorum_playground::{Input, Playground};
 use kvorum_script::Route;
 use kvorum_server_protocol::{FromServer, LiveRequest};
@@ -11,9 +12,12 @@ use super::server::Server;
 use super::world::{Part, World};
 use crate::model::Event;
 use crate::model::event::Visibility;
+use crate::model::guide::lecture::PlanPosition;
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::PanelMessage;
 use crate::model::run::confirmation::Confirmation;
+use crate::model::run::origin::RunSource;
 use crate::model::server::ServerEvent;
 
 const NEW_CLUSTER: ClusterConfig = ClusterConfig { nodes: 7, seed: 4 };
@@ -216,4 +220,82 @@ fn a_new_cluster_waits_until_the_servers_writes_can_be_counted() {
     world.settle();
 
     assert_eq!(writes_to_discard(&world), Some(1));
+}
+
+/// Each kind of event that puts another run on the screen.
+fn replacements() -> Vec<Event> {
+    let other = || Playground::new(3, 9);
+    vec![
+        Input::open(other().archive()).into(),
+        Event::open(other().archive(), RunSource::File(None)),
+        Event::Link(other().bookmark().to_fragment()),
+        Event::Try(Input::Program(World::program())),
+        Shortcut::Course("one-copy").into(),
+        Shortcut::Course("quiet-election").into(),
+        Shortcut::Counterexample(0).into(),
+        GuideRequest::Tour.into(),
+        GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }).into(),
+        GuideRequest::Walkthrough(WalkthroughRequest::RecordNew).into(),
+    ]
+}
+
+#[test]
+fn opening_another_run_asks_before_it_discards_a_write() {
+    for (index, event) in replacements().into_iter().enumerate() {
+        let mut world = open_shop();
+
+        world.send(event);
+        world.settle();
+        assert_eq!(writes_to_discard(&world), Some(1), "event {index}");
+        assert_eq!(keys_on_server(&world), ["order"], "event {index}");
+
+        world.send(Event::Confirmed);
+        world.settle();
+        assert!(!keys_on_server(&world).contains(&"order".into()), "event {index}");
+    }
+}
+
+#[test]
+fn a_demonstration_that_needs_a_new_cluster_asks_first() {
+    let mut world = open_shop();
+    world.send(Input::Act(action("partition n1")));
+
+    world.send(Demonstration::LostUpdate);
+
+    assert_eq!(writes_to_discard(&world), Some(1));
+}
+
+#[test]
+fn a_lesson_in_the_address_asks_before_it_discards_the_servers_writes() {
+    for is_confirmed in [true, false] {
+        let mut world = World::with_server("?lesson=one-copy", shop());
+        world.settle();
+        assert_eq!((writes_to_discard(&world), keys_on_server(&world).len()), (Some(1), 1));
+
+        let cancel = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
+        world.send(if is_confirmed { Event::Confirmed } else { cancel.into() });
+        world.settle();
+
+        assert_eq!(world.state.activity.is_course(), is_confirmed);
+        assert_eq!(keys_on_server(&world).contains(&"order".into()), !is_confirmed);
+    }
+}
+
+#[test]
+fn a_plan_asks_before_its_next_lesson_discards_a_write_and_the_remote_can_answer() {
+    let mut world = World::open("", true, 1);
+    world.settle();
+    world.send(GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
+    world.send(Event::NewCluster(NEW_CLUSTER, None));
+    world.send(Input::Play);
+    set(&mut world, "order", "paid");
+
+    world.send(GuideRequest::Next);
+    assert_eq!(writes_to_discard(&world), Some(1));
+    world.send(GuideRequest::Back);
+    assert_eq!((writes_to_discard(&world), world.state.activity.is_course()), (None, false));
+
+    world.send(GuideRequest::Next);
+    world.send(GuideRequest::Next);
+    assert_eq!(world.state.plan, Some(PlanPosition { plan: 0, part: 1 }));
 }

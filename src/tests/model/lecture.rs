@@ -2,15 +2,16 @@
 
 use kvorum_course::{LECTURE_PLANS, Lesson};
 use kvorum_playground::Input;
-use kvorum_playground::director::Demonstration;
 use kvorum_server_protocol::{ClassQuestion, ClassView, Command, FromServer, HostView};
 
 use super::action;
 use super::world::World;
 use crate::features::blackboard::state::BoardEvent;
+use crate::features::class::state::WindowEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Shortcut;
 use crate::model::layout::panels::{Dialog, PanelMessage};
 use crate::model::notice::Offer;
 use crate::model::server::ServerEvent;
@@ -231,12 +232,27 @@ fn another_lesson_ends_the_way_back_to_the_homework() {
 }
 
 #[test]
-fn the_remote_steers_a_demonstration_with_clients_wherever_the_focus_is() {
-    let mut world = World::open("", false, 1);
+fn next_reveals_an_answer_when_only_a_projector_window_is_watching() {
+    let mut world = World::open("?lesson=log-repair&step=5", false, 1);
     world.settle();
-    assert!(!world.state.accepts_remote());
+    world.tick();
+    assert!(world.state.caption().is_some_and(|caption| caption.asks()));
+    world.send(WindowEvent::Heartbeat("projector".into()));
 
-    world.send(Demonstration::LostUpdate);
+    world.send(GuideRequest::Next);
 
-    assert!(world.state.accepts_remote());
+    assert!(world.state.caption().is_some_and(|caption| !caption.asks()));
+}
+
+#[test]
+fn projector_mode_survives_a_reload() {
+    let mut world = host();
+    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
+    world.send(Shortcut::Projector);
+    world.settle();
+
+    world.reload();
+    world.settle();
+
+    assert!(world.state.appearance.screen.projector);
 }

@@ -84,8 +84,10 @@ fn after_reconnecting_the_app_shows_the_servers_writes_and_saves_its_offline_act
 }
 
 #[test]
-fn opening_a_lesson_saves_the_servers_run_if_it_has_client_writes() {
+fn resuming_a_lesson_saves_the_servers_run_if_it_has_client_writes() {
     let mut world = World::open("?lesson=one-copy", true, 1);
+    world.settle();
+    world.reload();
     world.server = Some(Server::with_writes(with_write(Playground::new(3, 9).archive()), None));
 
     world.settle();

@@ -6,6 +6,7 @@
 mod autosave;
 mod blackboard;
 mod class;
+mod demonstrations;
 mod editor;
 mod etcd;
 mod hosted_challenge;

@@ -106,6 +106,12 @@ pub(crate) fn is_guide_popover_open() -> bool {
     dom::exists(OPEN_GUIDE_POPOVER)
 }
 
+pub(crate) fn close_guide_popover() {
+    if let Some(popover) = dom::find(OPEN_GUIDE_POPOVER) {
+        dom::close_popover(&popover.id());
+    }
+}
+
 /// Makes a tap on the dimmed page close the guide's popover and do nothing else, until the returned
 /// listeners are dropped. Unlike a dialog's backdrop, a popover's lets every tap through.
 pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
@@ -134,9 +140,7 @@ pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
         event.stop_propagation();
 
         // The browser leaves the popover open if the tap was on the button that opens it.
-        if let Some(popover) = dom::find(OPEN_GUIDE_POPOVER) {
-            dom::close_popover(&popover.id());
-        }
+        close_guide_popover();
     });
     Some([on_press, on_click])
 }

@@ -47,7 +47,7 @@ async fn assert_nothing_is_covered(page: &Page, context: &str) -> WebDriverResul
     wait_for_no_problems(page, &format!("return ({MEASURE})(0.25)"), context).await
 }
 
-/// Presses `PgDn` until the demonstration ends, and returns the text of each step.
+/// Presses `PgDn` until the last step, ends the demonstration, and returns the text of each step.
 async fn give_demonstration(page: &Page) -> WebDriverResult<Vec<String>> {
     let mut texts = Vec::new();
     loop {
@@ -65,6 +65,7 @@ async fn give_demonstration(page: &Page) -> WebDriverResult<Vec<String>> {
         let is_last = text.contains("Finish");
         texts.push(text);
         if is_last {
+            page.click("button", "Finish").await?;
             page.wait_until_gone("region", "Guide").await?;
             return Ok(texts);
         }

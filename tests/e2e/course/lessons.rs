@@ -60,8 +60,8 @@ async fn stepping_back_and_forward_in_a_lesson_reaches_the_same_state() -> Outco
             page.press_keys(Key::Left + "").await?;
             finish_lesson_step(page, 1, &lesson).await?;
 
-            // Escape leaves the lesson, and the user can keep working with its cluster.
-            page.press_keys(Key::Escape + "").await?;
+            // *Exit* leaves the lesson, and the user can keep working with its cluster.
+            page.click("button", "Exit").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.click_node_button(1, "Kill").await?;
             page.click("button", "Play").await?;
@@ -152,7 +152,7 @@ async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
             page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
             page.reload().await?;
             page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
-            page.press_keys(Key::Escape + "").await?;
+            page.click("button", "Exit").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.click("button", "Lessons").await?;
             page.wait_for_text_in("dialog", "Lessons and challenges", "Completed 1 of").await?;
@@ -247,7 +247,7 @@ async fn a_lesson_step_and_a_challenge_attempt_survive_page_navigation() -> Outc
             page.go_back().await?;
             page.wait_for_text_in("region", "Guide", question).await?;
 
-            page.press_keys(Key::Escape + "").await?;
+            page.click("button", "Exit").await?;
             page.wait_until_gone("region", "Guide").await?;
             // Leaving restores the rule that the lesson switched, so a leader is elected.
             page.click("button", "Play").await?;
@@ -351,7 +351,7 @@ async fn a_new_user_completes_the_tour_and_is_not_offered_it_again() -> Outcome 
             // Leave the lesson once its first step has paused, and reload.
             page.wait_for_text_in("group", "n1", "Leader").await?;
             page.find("button", "Play").await?;
-            page.press_keys(Key::Escape + "").await?;
+            page.click("button", "Exit").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.reload().await?;
             // The run is still paused, and the tour isn't offered again.

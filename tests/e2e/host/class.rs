@@ -385,7 +385,6 @@ async fn the_projector_window_shows_the_lesson_while_the_teacher_sees_the_notes(
                 windows.into_iter().find(|window| *window != teacher_window).expect("two of them");
 
             // The teacher's window shows the notes.
-            page.click("button", "Close").await?;
             let notes = "For the teacher";
             page.wait_for_text_in("complementary", notes, "Next:").await?;
             let guide_text = page.text_of("region", "Guide").await?;

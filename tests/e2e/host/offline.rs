@@ -16,7 +16,6 @@ use driver::{Outcome, Page, Window, code, files};
 use kvorum_course::{Entry, Lesson};
 use kvorum_raft::Rule;
 use serde_json::json;
-use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 use tokio::sync::oneshot;
 
@@ -236,7 +235,7 @@ async fn an_update_is_offered_only_after_the_lesson_and_keeps_the_run() -> Outco
             assert!(!shown.as_str().unwrap_or_default().contains(UPDATE_NOTICE), "{shown}");
 
             // The notice appears after leaving the lesson, but the app waits for a click.
-            page.press_keys(Key::Escape + "").await?;
+            page.click("button", "Exit").await?;
             page.wait_for_text(UPDATE_NOTICE).await?;
             page.click_node_button(2, "Kill").await?;
             page.wait_for_text_in("group", "n2", "Down").await?;

@@ -78,6 +78,22 @@ async fn a_double_click_adds_one_node() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
+async fn the_remote_goes_on_past_a_popover_and_its_escape_key_ends_nothing() -> Outcome {
+    let scenario = async |page: &Page| {
+        page.press_keys(Key::Escape + "").await?;
+        page.click("button", "Glossary").await?;
+        page.find("region", "Glossary").await?;
+
+        page.press_keys(Key::PageUp + "").await?;
+
+        page.wait_until_gone("region", "Glossary").await?;
+        Ok(page.wait_for_text_in("region", "Guide", "Step 1 of").await?)
+    };
+    Window::LAPTOP.open("?lesson=first-election&step=2", scenario).await
+}
+
+#[tokio::test]
 async fn the_remote_moves_through_a_lesson_from_the_timeline_and_from_a_field() -> Outcome {
     let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "Step 3 of").await?;

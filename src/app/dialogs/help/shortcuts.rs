@@ -5,12 +5,8 @@ use yew::{Html, html};
 use crate::model::keys::keymap::{Keymap, key_name};
 use crate::model::keys::{KEYS, NODE_KEYS, Shortcut};
 
-const LESSON_KEYS: [(&str, &str); 4] = [
-    ("Enter or PgDn", "Continue"),
-    ("PgUp", "Go back"),
-    ("1 to 9", "Choose an answer"),
-    ("Esc", "Exit"),
-];
+const LESSON_KEYS: [(&str, &str); 3] =
+    [("Enter or PgDn", "Continue"), ("PgUp", "Go back"), ("1 to 9", "Choose an answer")];
 
 /// The heading that a global shortcut is listed under.
 #[derive(Clone, Copy, PartialEq, Eq)]

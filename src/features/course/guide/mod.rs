@@ -73,13 +73,8 @@ impl Guide {
     }
 
     /// Whether the current lesson step is about the clients' history.
-    pub(crate) fn shows_history(&self) -> bool {
+    fn shows_history(&self) -> bool {
         matches!(&self.content, Some(GuideContent::Lesson(_, subject)) if subject.history)
-    }
-
-    /// Whether the current lesson step hides what a beginner hasn't learned yet.
-    pub(crate) fn shows_only_basics(&self) -> bool {
-        matches!(&self.content, Some(GuideContent::Lesson(_, subject)) if subject.basics)
     }
 
     /// Opens the Clients view when a lesson turns to the history, and closes it afterward. In
@@ -140,7 +135,6 @@ pub(crate) fn on_guide_started(session: &Session, lesson: Option<&Lesson>) {
 pub(crate) fn request_for_key(key: &str, focus: Focus) -> Option<GuideRequest> {
     match (key, focus) {
         (_, Focus::Text) => None,
-        ("Escape", _) => Some(GuideRequest::Leave),
         ("Enter", Focus::Elsewhere) => Some(GuideRequest::Next),
         _ => request_for_remote_key(key),
     }

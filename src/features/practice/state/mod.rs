@@ -190,7 +190,7 @@ impl Practice {
     }
 
     /// What *Watch it* would show for the current problem, once the answer has been checked.
-    fn watch(&self) -> Option<&Watch> {
+    pub(crate) fn watch(&self) -> Option<&Watch> {
         self.round.as_ref()?.watch()
     }
 

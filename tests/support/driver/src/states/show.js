@@ -121,7 +121,7 @@ const closeEverything = async display => {
     await Promise.all([...document.querySelectorAll('dialog[open]')].map(closeDialog));
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
     findButton('Exit practice')?.click();
-    // Send Escape only to the menu: anywhere else it would end a lesson.
+    // Send Escape only to the menu: anywhere else it would end the tour.
     press('Escape', query('.stage .menu'));
     if (isShown('.sheet-button') && isShown('.controls')) {
         // The header's button has left only the faults open, and would close them with their sheet.
