@@ -58,14 +58,12 @@ impl App {
 
         html! {
             <div class="guide-column" style={format!("--rows:{}", self.view_cache.nodes.len())}>
-                if state.shows_story() {
+                if state.shows_story() && state.server.poll().is_none() {
                     { self.story_panel(state) }
                 } else {
                     { self.guide_bar(state) }
                 }
-                if has_table {
-                    { self.guide_logs(state) }
-                }
+                if has_table { { self.guide_logs(state) } }
             </div>
         }
     }

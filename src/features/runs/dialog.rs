@@ -77,7 +77,13 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
             <div class="group">
                 <label class="field">
                     <span>{ "Name of this run" }</span>
-                    <input type="text" maxlength="60" value={shown_name} placeholder={name.clone()} oninput={on_name} />
+                    <input
+                        type="text"
+                        maxlength="60"
+                        value={shown_name}
+                        placeholder={name.clone()}
+                        oninput={on_name}
+                    />
                 </label>
                 <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
             </div>

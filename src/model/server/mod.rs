@@ -177,7 +177,7 @@ impl ServerSession {
     }
 
     /// The question that the class is being asked, if it's the host's own rather than a lesson's.
-    pub(super) fn poll(&self) -> Option<&ClassQuestion> {
+    pub(crate) fn poll(&self) -> Option<&ClassQuestion> {
         let hosted = self.class.as_ref()?;
         hosted.class.question.as_ref().filter(|question| !question.is_of_lesson)
     }
