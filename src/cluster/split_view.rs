@@ -142,7 +142,7 @@ fn divergence_bar(
     html! {
         <section class="row split-view-bar" aria-label="Where they differ">
             <p role="status">{ status }{ timestamp }</p>
-            if let Some(time) = diverged_at {
+            if let Some(time) = diverged_at.filter(|_| !session.playground().is_mirror()) {
                 <button
                     type="button"
                     class="button compact"
