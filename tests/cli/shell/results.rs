@@ -79,8 +79,10 @@ fn output_lost_to_a_full_disk_is_an_error_but_the_run_is_still_saved() {
 }
 
 #[test]
-fn run_reports_violations_but_only_expectations_decide_its_status() {
-    for (ending, status) in [("", 0), ("cluster 3\nwait leader", 0), ("expect holds", 1)] {
+fn run_reports_violations_even_if_they_are_expected() {
+    for (ending, status) in
+        [("", 1), ("cluster 3\nwait leader", 1), ("expect violates leader-completeness", 0)]
+    {
         let folder = Folder::with_files(&[("story", &format!("{LOST_ENTRY}{ending}"))]);
         assert_contains_all(
             &folder.stdout("run story", status),

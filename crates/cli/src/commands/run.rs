@@ -272,10 +272,6 @@ fn print_outcome(file: &Path, runner: &Runner, result: &Result<()>) {
     }
 
     say!("  {}: ended at {}", good("ok"), runner.now());
-    // Many scripts break the built-in Raft on purpose, so only their expectations decide the outcome.
-    if runner.violations().next().is_some() && !runner.run().cluster().has_programs() {
-        say!("  note: With the built-in Raft, a violation fails a script only at `expect holds`.");
-    }
 }
 
 /// Prints the story of a run, followed by everything that the checkers found.
@@ -326,7 +322,7 @@ fn run_file(
     Ok(())
 }
 
-/// Runs a script, which also fails if the user's program violates a property unexpectedly.
+/// Runs a script, which also fails if a property is violated unexpectedly.
 fn run_script(text: &str, runner: &mut Runner) -> Result<()> {
     runner.run_script(text)?;
     if let Some((at, violation)) = runner.unexpected_violation() {
@@ -406,7 +402,12 @@ fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
 pub(crate) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
     let text = files::read_script(file).with_context(|| file.display().to_string())?;
-    let result = run_script(&text, &mut runner);
+    // A lesson or a challenge may be about a violation without a command that expects it.
+    let result = if CourseFile::is_meant(&text) {
+        runner.run_script(&text).map_err(Error::from)
+    } else {
+        run_script(&text, &mut runner)
+    };
 
     for line in runner.take_story() {
         say!("{line}");

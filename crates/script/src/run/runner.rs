@@ -74,7 +74,7 @@ pub struct Runner {
     run: Run,
     /// The violations in runs that a later `cluster` command has replaced.
     earlier_violations: Vec<(Time, Violation)>,
-    /// The first violation that a program caused in one of those runs without being expected to.
+    /// The first violation in one of those runs that the script didn't expect.
     earlier_unexpected_violation: Option<(Time, Violation)>,
     /// Whether the script has expected a violation in the current cluster.
     expects_violation: bool,
@@ -165,13 +165,11 @@ impl Runner {
         self.earlier_violations.iter().chain(self.run.violations())
     }
 
-    /// Returns the first violation that a custom program has caused in a cluster where the script
-    /// didn't expect one. The built-in Raft doesn't count, because scripts break it on purpose.
+    /// Returns the first violation in a cluster where the script didn't expect one.
     ///
     /// One mistake usually violates several properties, so expecting any of them allows them all.
     pub fn unexpected_violation(&mut self) -> Option<(Time, Violation)> {
-        let is_checked = self.run.cluster().has_programs() && !self.expects_violation;
-        if self.earlier_unexpected_violation.is_some() || !is_checked {
+        if self.earlier_unexpected_violation.is_some() || self.expects_violation {
             return self.earlier_unexpected_violation;
         }
 
