@@ -7,7 +7,7 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
-use js_sys::{Array, Function, Promise, Reflect, Uint8Array, WebAssembly};
+use js_sys::{Array, Function, JSON, Promise, Reflect, Uint8Array, WebAssembly};
 use kvorum_determinism::digest::Digest;
 use kvorum_sim::program::module::{self, Listing, ModuleRef};
 use kvorum_sim::program::remote::Caller;
@@ -20,6 +20,9 @@ use crate::browser::{app_files, dev_server, dom, load_failure, script};
 
 const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
+
+/// The custom section of a module's file that says how it was built (see `docs/reference/formats.md`).
+const MANIFEST_SECTION: &str = "kvorum.manifest";
 
 const NOT_OPEN: &str = "its Go module isn't loaded";
 const NO_HOST: &str = "Couldn't load the Go engine. Check your connection and try again.";
@@ -123,6 +126,20 @@ pub(super) fn module_handle(digest: Digest) -> Option<JsValue> {
 pub(crate) fn module_file(digest: Digest) -> Option<Vec<u8>> {
     let file = property(&find_module(digest)?.handle, "file")?;
     Some(file.unchecked_into::<Uint8Array>().to_vec())
+}
+
+/// Returns the names of the environment variables whose values are built into a module's file, or
+/// `None` if its manifest can't be read.
+pub(crate) async fn stored_variables(file: &[u8]) -> Option<Vec<String>> {
+    let compiled = JsFuture::from(WebAssembly::compile(&Uint8Array::from(file))).await.ok()?;
+    let sections = WebAssembly::Module::custom_sections(compiled.unchecked_ref(), MANIFEST_SECTION);
+    let json = Uint8Array::new(&sections.pop()).to_vec();
+    let section = JSON::parse(str::from_utf8(&json).ok()?).ok()?;
+
+    let variables: Array =
+        property(&property(&section, "manifest")?, "environment")?.dyn_into().ok()?;
+    let name = |variable: JsValue| Some(variable.as_string()?.split('=').next()?.to_owned());
+    variables.iter().map(name).collect()
 }
 
 /// Closes every module that isn't in `needed`, except for the few that were opened most recently.

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::digest::Digest;
 use kvorum_playground::Program;
 use kvorum_server_protocol::{BuildState, LabStatus};
-use kvorum_sim::program::module::{Listing, ModuleRef};
+use kvorum_sim::program::module::Listing;
 use yew::{Callback, Component, Context, Html, MouseEvent, html};
 
 use crate::browser::download::{download, saved_status};
@@ -27,10 +28,17 @@ const USE_LATEST_TOOLTIP: &str =
 const CLOSE_TOOLTIP: &str = "Start over without this module. This run stays in Saved runs.";
 const MODULE_SAVED: &str = "Module saved. To run it, drop the file onto any Kvorum page. It contains your \
     source code, so don't publish it if your course forbids sharing solutions.";
+const UNREADABLE_MODULE: &str = "The module wasn't saved, because Kvorum couldn't read it.";
 
 pub(crate) enum Message {
     SelectFile(usize),
     GoToLine(u32),
+    /// The user wants to save the module with this digest.
+    Save(Digest),
+    /// The module to save has been inspected. `None` means that it couldn't be read.
+    Inspected(Option<ModuleFile>),
+    /// The user has decided whether to save a module that contains environment variables.
+    ConfirmSave(bool),
     /// Something that the panel depends on has changed in the app's state.
     Sync,
 }
@@ -45,6 +53,16 @@ pub(crate) struct ModulePanel {
     marks: Marks,
     /// The marked line that the panel last scrolled to on its own.
     followed_line: Option<u32>,
+    /// The module that the user is being asked about.
+    unconfirmed_file: Option<ModuleFile>,
+}
+
+/// A module's file that's about to be saved.
+pub(crate) struct ModuleFile {
+    digest: Digest,
+    bytes: Vec<u8>,
+    /// The names of the environment variables whose values are in the file.
+    variables: Vec<String>,
 }
 
 /// The run's program and its source code.
@@ -71,6 +89,28 @@ impl Component for ModulePanel {
                 self.reveal(line);
                 focus::set_when_rendered(".listing");
             }
+            Message::Save(digest) => {
+                ctx.link()
+                    .send_future(async move { Message::Inspected(ModuleFile::read(digest).await) });
+            }
+            Message::Inspected(None) => {
+                ctx.props().session.send(Notice::problem(UNREADABLE_MODULE))
+            }
+            Message::Inspected(Some(file)) if file.variables.is_empty() => {
+                file.save(&ctx.props().session);
+            }
+            Message::Inspected(Some(file)) => {
+                self.unconfirmed_file = Some(file);
+                focus::set_when_rendered("#cancel-saving-module");
+            }
+            Message::ConfirmSave(is_confirmed) => {
+                if let Some(file) = self.unconfirmed_file.take()
+                    && is_confirmed
+                {
+                    file.save(&ctx.props().session);
+                }
+                focus::set_when_rendered(".listing");
+            }
             Message::Sync => {
                 self.follow_run(ctx.props());
                 self.stop_outdated_search(ctx.props());
@@ -93,6 +133,7 @@ impl Component for ModulePanel {
             <section class="workbench" aria-label="Code" hidden={!is_shown}>
                 if let Some(ShownModule { program, listing }) = &self.shown {
                     { self.toolbar(ctx, listing, lab.as_ref()) }
+                    { self.save_confirmation(ctx) }
                     <SourceFile
                         listing={Arc::clone(listing)}
                         file_index={self.file_index}
@@ -126,13 +167,13 @@ impl ModulePanel {
         let is_outdated = lab.is_some_and(|lab| lab.program.digest != module.digest)
             && session.playground().progress().is_none();
 
-        let on_click = |action: fn(&Session, ModuleRef)| {
+        let on_click = |action: fn(&Session)| {
             let session = session.clone();
-            Callback::from(move |_: MouseEvent| action(&session, module))
+            Callback::from(move |_: MouseEvent| action(&session))
         };
-        let on_save = on_click(save_module);
-        let on_use_latest = on_click(|session, _| module_runs::run_latest_build(session));
-        let on_close = on_click(|session, _| module_runs::close_module(session));
+        let on_save = ctx.link().callback(move |_| Message::Save(module.digest));
+        let on_use_latest = on_click(module_runs::run_latest_build);
+        let on_close = on_click(module_runs::close_module);
 
         html! {
             <div class="row workbench-bar">
@@ -149,6 +190,34 @@ impl ModulePanel {
                 } else if lab.is_none() {
                     { toolbar_button("Close module", CLOSE_TOOLTIP, on_close) }
                 }
+            </div>
+        }
+    }
+
+    /// Asks before saving a module that contains environment variables, which may be secrets.
+    fn save_confirmation(&self, ctx: &Context<Self>) -> Html {
+        let Some(file) = &self.unconfirmed_file else { return Html::default() };
+        let on_cancel = ctx.link().callback(|_| Message::ConfirmSave(false));
+        let on_save = ctx.link().callback(|_| Message::ConfirmSave(true));
+
+        html! {
+            <div class="row workbench-search" role="group" aria-label="Save the module?">
+                <p id="module-variables">
+                    { "Anyone who gets the file can read the values of these environment variables: " }
+                    <code translate="no">{ file.variables.join(", ") }</code>
+                </p>
+                <button
+                    type="button"
+                    class="button compact"
+                    id="cancel-saving-module"
+                    aria-describedby="module-variables"
+                    onclick={on_cancel}
+                >
+                    { "Don't save" }
+                </button>
+                <button type="button" class="button compact primary end" onclick={on_save}>
+                    { "Save anyway" }
+                </button>
             </div>
         }
     }
@@ -266,9 +335,15 @@ fn build_error(message: &str) -> Html {
     }
 }
 
-fn save_module(session: &Session, module: ModuleRef) {
-    if let Some(file) = go::module_file(module.digest) {
-        download(&format!("kvorum-{}.wasm", module.digest), file);
+impl ModuleFile {
+    async fn read(digest: Digest) -> Option<Self> {
+        let bytes = go::module_file(digest)?;
+        let variables = go::stored_variables(&bytes).await?;
+        Some(Self { digest, bytes, variables })
+    }
+
+    fn save(self, session: &Session) {
+        download(&format!("kvorum-{}.wasm", self.digest), self.bytes);
         session.send(Notice::info(saved_status(MODULE_SAVED.to_string())));
     }
 }
