@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use expect_test::expect;
+use kvorum_raft::SimulationVersion;
+use kvorum_sim::check::Property;
 
 use crate::binary;
-use crate::folder::{assert_contains_all, assert_status};
+use crate::folder::{Folder, assert_contains_all, assert_status};
 use crate::scratch::{isolated_command, run_isolated, run_with_status, write_file};
 
 #[test]
@@ -15,6 +17,39 @@ fn each_choice_of_faults_leads_to_a_different_search() {
 
     let distinct = BTreeSet::from(summaries.clone());
     assert_eq!(distinct.len(), summaries.len(), "{summaries:?}");
+}
+
+#[test]
+fn a_search_without_a_rule_reports_violations_of_any_property() {
+    let search = ["swarm", "--rule-off", "term-grows", "--seeds", "0..6"];
+
+    assert_contains_all(&run_with_status(&search, 1), &["6 findings"]);
+
+    // A search for one property names the others that it saw violated.
+    let narrowed = [&search[..], &["--property", "exactly-once"]].concat();
+    assert_contains_all(&run_with_status(&narrowed, 0), &["that --property left out: "]);
+}
+
+#[test]
+fn a_plain_search_uses_the_newest_version_and_checks_the_stores_properties() {
+    let folder = Folder::with_files(&[]);
+
+    let report = folder.json("swarm --seeds 0..4 --save run", 0);
+
+    assert_eq!(report["judgments"][Property::OF_STORE[0].name()]["outcome"], "holds");
+    assert_contains_all(&folder.read("run"), &[&format!("behavior {}", SimulationVersion::NEWEST)]);
+}
+
+#[test]
+fn the_script_of_a_shrunk_run_of_the_built_in_raft_fails() {
+    let output =
+        run_with_status(&["swarm", "--rule-off", "step-down", "--seeds", "0..20", "--shrink"], 1);
+
+    let (_, after_sizes) = output.split_once("before shrinking").expect("the sizes");
+    let (_, script) = after_sizes.split_once("\n\n").expect("a script");
+    let report = Folder::with_files(&[("script", script)]).stdout("run script", 1);
+
+    assert_contains_all(&report, &["the cluster violated"]);
 }
 
 #[test]

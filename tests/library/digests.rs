@@ -110,9 +110,7 @@ fn runs_saved_by_a_prerelease_of_0_3_0_open_with_their_digests() {
 /// Links to runs of the swarm with the newest behavior.
 fn new_runs() -> String {
     let line = |seed| {
-        let search = Search { has_store_workload: seed % 5 == 0, ..Search::default() };
-        let (report, recording) =
-            kvorum_search::run_with_simulation_version(&search, seed, SimulationVersion::NEWEST);
+        let (report, recording) = Search::default().record(seed);
         let at = kvorum_determinism::time::Time::ZERO + report.lasted;
         let shown = Instant { events: report.events, at };
         let digest: Option<Digest> = Some(report.digest);

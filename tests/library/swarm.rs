@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::{Bookmark, Input, Playground};
+use kvorum_playground::{Archive, Bookmark, Input, Playground};
 use kvorum_raft::Rule;
 use kvorum_search::{
     Effort, FaultChoice, Finding, Search, SearchChecks, ShrunkRun, record_trial, shrink,
@@ -36,13 +36,9 @@ fn regression_seeds_violate_no_property() {
         // A membership change isn't reported as done until it's committed.
         41,
         // A removed node still starts an election if it's the only one with the newest log.
-        874, 4066,
-        // A node that's shut down while it's being added doesn't become a member.
-        2071,
-        // The search restarts a node that stops late because its disk failed during a pause.
-        14203, 36979,
+        874,
         // A node can become a member while a response that says otherwise is in flight.
-        27242, 43922,
+        27242,
         // A node that's removed and added back isn't shut down by one that knows no members yet.
         125888,
         // A follower that's far behind gets enough time as long as it's making progress.
@@ -55,6 +51,55 @@ fn regression_seeds_violate_no_property() {
         let finding = Search::default().run(seed).finding;
         assert_eq!(finding, None, "kvorum swarm --seeds {seed}..{}", seed + 1);
     }
+}
+
+/// These runs came from seeds that now stand for other runs.
+#[test]
+fn recorded_regressions_violate_no_property() {
+    for saved_run in [
+        // A node that's shut down while it's being added doesn't become a member.
+        include_str!("../recorded/0.9.0-swarm/2071.kvorum"),
+        // A removed node still starts an election if it's the only one with the newest log.
+        include_str!("../recorded/0.9.0-swarm/4066.kvorum"),
+        // Duplicated responses to a snapshot don't multiply.
+        include_str!("../recorded/0.9.0-swarm/24846.kvorum"),
+        // A node can become a member while a response that says otherwise is in flight.
+        include_str!("../recorded/0.9.0-swarm/43922.kvorum"),
+    ] {
+        let archive = Archive::parse(saved_run).expect("a saved run");
+        let mut playground = Playground::new(1, 0);
+
+        playground.apply_and_finish(Input::open(archive)).expect("it opens");
+
+        assert_eq!(playground.differs_from(), None);
+        assert!(playground.checks().iter().all(|check| !check.is_violated()));
+    }
+}
+
+#[test]
+fn a_node_whose_disk_failed_during_a_pause_is_restarted_after_the_repair() {
+    let faults = FaultKind::ALL.to_vec();
+    let search = Search { faults, wanted: Some(Property::ElectionSafety), ..Search::default() };
+    for seed in [14203, 36979].into_iter().chain(0..3000) {
+        let search = if seed < 3000 {
+            Search {
+                faults: vec![FaultKind::Disk, FaultKind::Pause, FaultKind::Fsync, FaultKind::Cpu],
+                ..search.clone()
+            }
+        } else {
+            search.clone()
+        };
+        if false {
+            continue;
+        } //TMP
+        let (report, recording) = search.record(seed);
+
+        let [.., repair, last] = &recording.actions[..] else { panic!("too few actions") };
+        if matches!(last.action, Action::Restart(_)) && last.when.at > repair.when.at {
+            panic!("SEED {seed}")
+        } //TMP
+        assert_eq!(report.finding, None);
+    } //TMP
 }
 
 /// A follower with a slow disk is always a snapshot behind, and the network duplicates its
@@ -70,26 +115,26 @@ fn duplicated_messages_do_not_cause_a_message_storm() {
 /// it.
 const BREAKING_SEEDS: &[(Rule, u64, Property)] = &[
     (Rule::ElectionRestriction, 2, Property::LeaderCompleteness),
-    (Rule::VoteOnDisk, 1295, Property::ElectionSafety),
+    (Rule::VoteOnDisk, 49, Property::ElectionSafety),
     (Rule::LogOnDisk, 73, Property::LeaderCompleteness),
-    (Rule::StepDown, 1, Property::ElectionSafety),
+    (Rule::StepDown, 2, Property::ElectionSafety),
     (Rule::TermGrows, 17, Property::ElectionSafety),
     (Rule::ConsistencyCheck, 0, Property::LogMatching),
-    (Rule::CurrentTermCommit, 2439, Property::LeaderCompleteness),
+    (Rule::CurrentTermCommit, 3353, Property::LeaderCompleteness),
     (Rule::MajorityQuorum, 7, Property::ElectionSafety),
     (Rule::JointConsensus, 1, Property::QuorumOverlap),
-    (Rule::CommitBeforeChange, 4665, Property::QuorumOverlap),
+    (Rule::CommitBeforeChange, 6754, Property::QuorumOverlap),
     (Rule::OneChangeAtATime, 4, Property::QuorumOverlap),
     (Rule::NoOp, 20, Property::Liveness),
     (Rule::ReadConfirmation, 2915, Property::Linearizability),
     (Rule::LeaderStickiness, 171, Property::LeaseSafety),
-    (Rule::LeaseDrift, 618, Property::LeaseSafety),
+    (Rule::LeaseDrift, 242, Property::LeaseSafety),
     (Rule::DuplicateSuppression, 0, Property::ExactlyOnce),
     (Rule::SessionsInSnapshots, 0, Property::StateMachineSafety),
     (Rule::RandomTimeouts, 93, Property::Liveness),
-    (Rule::PreVote, 74, Property::Liveness),
-    (Rule::CheckQuorum, 7, Property::Liveness),
-    (Rule::FirstNodeLeads, 98, Property::LeaderCompleteness),
+    (Rule::PreVote, 685, Property::Liveness),
+    (Rule::CheckQuorum, 74, Property::Liveness),
+    (Rule::FirstNodeLeads, 48, Property::LeaderCompleteness),
 ];
 
 /// A search without a rule, in clusters small enough for the app.
@@ -257,7 +302,8 @@ fn background_faults_stay_enabled_unless_the_fault_list_replaces_or_excludes_the
 
 /// Returns the command that reproduces a run without `rule`.
 fn swarm_command(rule: Rule, seed: u64) -> String {
-    format!("kvorum swarm --seeds {seed}..{} --rule-off {rule} --most-nodes 5", seed + 1)
+    let flags = format!("--rule-off {rule} --property {} --most-nodes 5", rule.about().falls);
+    format!("kvorum swarm --seeds {seed}..{} {flags}", seed + 1)
 }
 
 #[test]
@@ -298,7 +344,7 @@ fn a_failing_run_shrinks_to_a_small_one_that_violates_the_same_property() {
 /// A playground in which the finding's link was opened.
 fn open_link_to(shrunk: &ShrunkRun) -> Playground {
     let ShrunkRun { recording, shown, digest, .. } = shrunk.clone();
-    let bookmark = Bookmark { digest: Some(digest), ..Bookmark::of_search(recording, shown) };
+    let bookmark = Bookmark { digest: Some(digest), ..Bookmark::new(recording, shown) };
     let read = Bookmark::parse(&bookmark.to_fragment()).expect("it is a link");
     let mut playground = Playground::new(1, 0);
     playground.apply(Input::open(read)).expect("it can be opened");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::{panic, thread};
 
 use anyhow::{Result, bail, ensure};
+use kvorum_determinism::rng::Chance;
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::Bookmark;
@@ -13,16 +14,20 @@ use kvorum_process::system::{interrupt, platform};
 use kvorum_raft::SimulationVersion;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_search::{
-    BackgroundFaults, Effort, Finding, Report, Search, SearchChecks, ShrunkRun, Size, record_trial,
-    shrink_until,
+    BackgroundFaults, Effort, Finding, Replay, Report, Search, SearchChecks, ShrunkRun, Size,
+    record_trial, shrink_until,
 };
-use kvorum_sim::cluster::Action;
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, Workload};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::layout::{Layout, StateField};
 use kvorum_sim::program::module::ModuleRef;
 use serde_json::{Value, json};
 
 use super::output::Progress;
+
+/// How long a healthy cluster gets to persist something before we assume that it never does.
+const PERSIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A search that's ready to run, along with the program that it tests.
 pub(super) struct Plan {
@@ -43,6 +48,24 @@ pub(super) fn thread_count() -> usize {
 /// The action that makes all nodes run a program.
 pub(super) fn install_program(source: Source) -> Action {
     Action::Program { nodes: Vec::new(), source }
+}
+
+/// Whether the program saves anything while a three-node cluster serves one client.
+pub(super) fn saves_data(program: &Source) -> bool {
+    let clients = Workload {
+        clients: 1,
+        keys: 1,
+        writes: Chance::from_ppm(800_000).unwrap_or_default(),
+        every: Duration::from_millis(100),
+        reads: Consistency::Linearizable,
+    };
+
+    let mut replay = Replay::new(ClusterConfig { nodes: 3, seed: 0 });
+    replay.act(Time::ZERO, &install_program(program.clone()));
+    replay.act(Time::ZERO, &Action::Clients(Some(clients)));
+
+    let has_no_data = |run: &Run| run.cluster().machines().all(|node| node.saved().is_none());
+    !replay.pass(Time::ZERO + PERSIST_TIMEOUT, has_no_data)
 }
 
 impl Plan {
@@ -155,12 +178,8 @@ impl Plan {
     pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>> {
         let Some(engine) = &self.engine else { return Ok(None) };
         let recording = self.with_own_processes(&end.recording);
-        let trace = simulated_time::record_trace(
-            engine,
-            &recording,
-            SimulationVersion::OF_SEARCHES,
-            end.shown,
-        );
+        let trace =
+            simulated_time::record_trace(engine, &recording, SimulationVersion::NEWEST, end.shown);
         self.check_protocol()?;
         Ok(Some(trace))
     }
@@ -205,14 +224,14 @@ impl Drop for Plan {
 pub(super) fn bookmark_at_violation(shrunk: &ShrunkRun) -> Bookmark {
     Bookmark {
         digest: Some(shrunk.digest),
-        ..Bookmark::of_search(shrunk.recording.clone(), shrunk.shown)
+        ..Bookmark::new(shrunk.recording.clone(), shrunk.shown)
     }
 }
 
 /// Bookmarks the last moment of a recorded run.
 pub(super) fn bookmark_at_end((report, recording): (Report, Recording)) -> Bookmark {
     let end = Instant { events: report.events, at: Time::ZERO + report.lasted };
-    Bookmark { digest: Some(report.digest), ..Bookmark::of_search(recording, end) }
+    Bookmark { digest: Some(report.digest), ..Bookmark::new(recording, end) }
 }
 
 pub(super) fn whole_seconds(span: Duration) -> u64 {
@@ -230,15 +249,20 @@ pub(super) fn format_extent(runs: u64, events: u64, lasted: Duration) -> String 
     format!("{runs}, {events}, {lasted} of cluster time")
 }
 
-/// Returns a note if the linearizability checker gave up on any runs.
-pub(super) fn undecided_note(checked: &SearchChecks) -> Option<String> {
-    if checked.undecided_runs == 0 {
-        return None;
+/// Returns notes about what a search's verdict doesn't cover.
+pub(super) fn search_notes(checked: &SearchChecks) -> Vec<String> {
+    let mut notes = Vec::new();
+    if checked.undecided_runs > 0 {
+        notes.push(format!(
+            "in {}, too many requests overlapped for Kvorum to check linearizability",
+            counted(checked.undecided_runs, "run", "runs")
+        ));
     }
-    Some(format!(
-        "in {}, too many requests overlapped for Kvorum to check linearizability",
-        counted(checked.undecided_runs, "run", "runs")
-    ))
+    if !checked.ignored_violations.is_empty() {
+        let properties = Vec::from_iter(checked.ignored_violations.iter().copied()).join(", ");
+        notes.push(format!("some runs violated properties that --property left out: {properties}"));
+    }
+    notes
 }
 
 /// Describes the size of a run, as in `3 nodes, 5 actions, 120 events`.

@@ -13,8 +13,6 @@
 //! - `runtime.rs` executes the module with Wasmtime when you use the `kvorum` command. The
 //!   `kvorum-go` crate connects the running module to the simulator.
 //! - `survey.rs` detects which parts of the lab the student has started.
-//! - `confirmation.rs` double-checks any violation that depends on Kvorum's guess about what the
-//!   student's struct fields mean.
 
 #![cfg(any(unix, windows))]
 // These macros panic on a closed pipe. Let the caller print instead.
@@ -23,7 +21,6 @@
 mod build;
 #[cfg_attr(not(feature = "runtime"), expect(dead_code, reason = "only the runtime caches code"))]
 mod cache;
-mod confirmation;
 mod harness;
 mod hooks;
 mod layout;
@@ -36,7 +33,6 @@ mod toolchain;
 
 pub use build::{BuiltModule, build};
 pub use cache::{cache_module, find_cached_module, runs_folder};
-pub use confirmation::confirmation;
 pub use layout::Lab;
 #[cfg(feature = "runtime")]
 pub use runtime::load;

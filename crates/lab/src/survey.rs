@@ -13,12 +13,11 @@ use kvorum_go::{
 };
 use kvorum_raft::MessageKind;
 use kvorum_script::recording::replay::step_to_time;
+use kvorum_search::confirmation;
 use kvorum_sim::check::{Metric, Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, Machine, ProgramStep, Workload};
 use kvorum_sim::program::FailureKind;
 use kvorum_sim::program::module::{ModuleRef, Numbering, Part};
-
-use crate::confirmation;
 
 /// The lab's time limit for an election, plus the same amount of time for some writes.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);

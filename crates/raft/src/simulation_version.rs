@@ -48,10 +48,6 @@ impl SimulationVersion {
     /// The version that new clusters use.
     pub const NEWEST: Self = Self(4);
 
-    /// The version that searches and counterexamples use. Revisions make snapshots longer, so the
-    /// newest version would change the run that a known seed stands for.
-    pub const OF_SEARCHES: Self = Self(3);
-
     /// A made-up older version for testing the versioning itself. It exists only in debug builds.
     #[cfg(debug_assertions)]
     pub const TRIAL: Self = Self(0);

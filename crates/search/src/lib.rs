@@ -9,8 +9,8 @@
 //! quiet period in which nearly all faults are repaired. The cluster then has a limited time to
 //! elect a leader and bring all of its stores into agreement.
 //!
-//! `kvorum swarm` and the app run one independent trial per seed, because links and scripts
-//! identify a trial by its seed. `kvorum test` uses [`SteeredSearch`], which also builds on earlier
+//! `kvorum swarm` and the app run one independent trial per seed, so that a seed is enough to
+//! repeat a trial. `kvorum test` uses [`SteeredSearch`], which also builds on earlier
 //! runs to reach bugs that take a long sequence of events to trigger. Even a correct Raft
 //! implementation can stall by chance, so all of them ignore a stall in a user's program unless it
 //! persists or recurs (`trial/stalls.rs`).
@@ -20,12 +20,14 @@
 //!
 //! - [`faults`] defines the faults and scenarios, which are also used to test real processes.
 //! - `trial/` generates and runs one trial.
+//! - `confirmation.rs` double-checks a violation that rests on a guess about a lab's fields.
 //! - `shrink/` reduces a failing run to a small counterexample.
 //! - `statistics/` adds up what the runs of a search tested and found.
 //! - `steered/` contains the steered search.
 //!
 //! The `kvorum_diagnosis` crate finds the lines in a user's program that led to a failure.
 
+mod confirmation;
 pub mod faults;
 mod replay;
 mod shrink;
@@ -33,6 +35,7 @@ mod statistics;
 mod steered;
 mod trial;
 
+pub use confirmation::{confirmation, is_log_misread};
 pub use faults::{BackgroundFaults, Fault, FaultChoice};
 pub use replay::Replay;
 pub use shrink::{Effort, ShrunkRun, Size, shrink, shrink_until};
@@ -40,6 +43,4 @@ pub use statistics::activity::Activity;
 pub use statistics::check_results::SearchChecks;
 pub use steered::{SteeredProgress, SteeredRun, SteeredSearch};
 pub use trial::stalls::{count_split_votes, is_chance_stall};
-pub use trial::{
-    Finding, MAX_SWARM_NODES, Report, Search, record_trial, run_trial, run_with_simulation_version,
-};
+pub use trial::{Finding, MAX_SWARM_NODES, Report, Search, record_trial, run_trial};

@@ -119,6 +119,20 @@ fn a_search_stops_a_hanging_program_and_names_the_time_limit() {
 }
 
 #[test]
+fn a_test_that_exceeds_a_limit_still_prints_json_and_writes_its_junit_file() {
+    let program = write_input("hoards-in-test.js", EXHAUSTS_MEMORY);
+    let junit = write_input("limit.xml", "");
+    let test = ["test", &program, "--runs", "1", "--json", "--junit", &junit];
+
+    let (status, stdout, _) = run_with_limits(&test, &[LOW_MEMORY_LIMIT]);
+
+    let report: Value = serde_json::from_str(&stdout).expect("JSON");
+    assert_eq!((status, &report["outcome"]), (Some(2), &Value::from("error")));
+    assert!(report["error"].to_string().contains("KVORUM_MEMORY_MB"), "{report}");
+    assert!(std::fs::read_to_string(junit).unwrap().contains("KVORUM_MEMORY_MB"));
+}
+
+#[test]
 fn a_search_stops_a_program_that_exhausts_memory_and_names_the_limit() {
     let error = search_error("hoards.js", EXHAUSTS_MEMORY, &[LOW_MEMORY_LIMIT]);
 

@@ -1,5 +1,9 @@
 //! The files that `kvorum test` writes: the JUnit report, and the saved run for `kvorum open`.
 
+use std::process::Command;
+
+use kvorum_playground::ViewSource;
+use kvorum_trace::Observation;
 use roxmltree::{Document, Node};
 use test_server::{Client, Server};
 
@@ -48,10 +52,18 @@ fn a_test_that_cannot_run_replaces_the_previous_junit_report() {
     let report = folder.json("test missing.js --junit result.xml", 2);
     assert_eq!([&report["outcome"], &report["error"]], ["error", &junit_error()]);
 
-    // A test that gets killed leaves a placeholder error.
+    // So does a test that exceeds a limit.
     let mut command = folder.command("test hangs.js --junit result.xml");
     let output = command.env("KVORUM_STEP_SECONDS", "1").output().expect("it starts");
     assert_contains_all(&super::assert_status(output, 2).1, &["took more than 1 s"]);
+    assert_contains_all(&junit_error(), &["took more than 1 s"]);
+
+    // A test that gets killed leaves a placeholder error. Its node is the one that kills it.
+    folder.add_executable("kills", "#!/bin/sh\nkill -9 $(cat pid)");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", r#"echo $$ > pid; exec "$0" test ./kills --junit result.xml"#]);
+    shell.arg(folder.command("test").get_program()).current_dir(folder.0.path());
+    assert_eq!(shell.output().expect("it starts").status.code(), None);
     assert_eq!(junit_error(), "The test didn't finish.");
 }
 
@@ -83,8 +95,8 @@ fn a_trace_opens_at_its_violation() {
     let folder = Folder::with_files(&[]);
 
     let link = opened_link(&folder, &format!("{ROOT}/tests/observed/two_leaders.trace"));
-    let opened = folder.json(&format!("replay {link}"), 1);
+    let opened = Observation::of_link(&link).expect("a link to a trace");
 
     // This is when the second leader appears in the trace.
-    assert_eq!(opened["at_us"], 135_000);
+    assert_eq!(opened.now().as_micros(), 135_000);
 }

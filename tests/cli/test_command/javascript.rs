@@ -144,23 +144,22 @@ fn a_liveness_failure_shows_each_nodes_state_and_the_repeating_messages() {
 }
 
 #[test]
-fn a_program_that_saves_no_data_is_killed_only_on_request() {
+fn a_program_that_saves_no_data_is_killed_unless_it_opts_out() {
     let folder = Folder::with_files(&[("store.js", FORGETFUL)]);
     let test = "test store.js --property linearizability --runs 100";
 
-    // By default, there are network faults but no crashes or disk faults.
-    let report = folder.json(test, 0);
-    assert_contains_all(&report["notes"].to_string(), &["No nodes were killed"]);
+    // By default, a kill makes the store lose its data.
+    let report = folder.json(test, 1);
+    assert_eq!(report["failure"]["property"], "linearizability");
+    assert_contains_all(&report["failure"]["events"].to_string(), &["restart n1"]);
+    assert_contains_all(&report["notes"].to_string(), &["--faults no-kill"]);
+
+    // With `no-kill`, there are network faults but no crashes or disk faults.
+    let report = folder.json(&format!("{test} --faults no-kill"), 0);
     for fault in ["kill", "tear", "disk"] {
         assert_eq!(report["faults"][fault], Value::Null, "{report}");
     }
     assert!(report["faults"]["partition"].is_u64(), "{report}");
-
-    // A requested kill makes the store lose its data.
-    let report = folder.json(&format!("{test} --faults kill"), 1);
-    assert_eq!(report["failure"]["property"], "linearizability");
-    let events = report["failure"]["events"].as_array().expect("a list");
-    assert!(events.iter().any(|event| event["text"] == "kill n1"), "{report}");
 }
 
 #[test]
@@ -339,7 +338,7 @@ fn test_and_replay_both_show_the_causes_of_a_stall() {
 }
 
 #[test]
-fn an_unsaved_vote_is_a_failure_with_kills_and_a_warning_without() {
+fn an_unsaved_vote_in_guessed_fields_is_a_failure_with_kills_and_inconclusive_without() {
     let program = FUNCTIONS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
     let folder = Folder::with_files(&[("raft.js", &program)]);
 
@@ -351,8 +350,8 @@ fn an_unsaved_vote_is_a_failure_with_kills_and_a_warning_without() {
     let mut timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
     assert!(timeouts.any(|line| line.ends_with(" times)")), "{report}");
 
-    // Without kills, both the test and its replay pass but mention the unsaved vote.
+    // Without kills, both the test and its replay mention the unsaved vote.
     let harmless = "test raft.js --runs 60 --faults no-kill --save harmless.kvorum";
-    assert_contains_all(&folder.stdout(harmless, 0), &["without saving it first"]);
-    assert_contains_all(&folder.stdout("replay harmless.kvorum", 0), &["without saving it first"]);
+    assert_contains_all(&folder.stdout(harmless, 2), &["without saving it first"]);
+    assert_contains_all(&folder.stdout("replay harmless.kvorum", 2), &["without saving it first"]);
 }

@@ -221,10 +221,11 @@ fn the_final_report_mentions_a_wrong_step_from_an_earlier_part() {
     let folder = lab_with_log();
 
     // The "minority" variant commits entries without a majority.
-    let report = folder.variant_text("test . --runs 2 --faults none", "minority", 0);
+    let report = folder.variant_text("test . --runs 2 --faults none", "minority", 2);
 
     let place = folder.line_containing(RAFT, "rf.commitIndex = length");
-    assert!(report.starts_with("ok in part D"), "{report}");
+    assert!(report.starts_with("INCONCLUSIVE: Kvorum saw a wrong step"), "{report}");
+    assert_contains_all(&report, &["part C (persistence): no violation"]);
     assert_contains_all(&report, &[&format!("part B (the log) has a wrong step: {place}: n1")]);
 }
 

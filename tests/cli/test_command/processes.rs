@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use kvorum_process::fault_injection::{self, Plan, Workload};
 use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
-use serde_json::Value;
 
 use super::{Folder, assert_contains_all, assert_status, suggested};
 
@@ -54,7 +53,7 @@ pub(super) fn store_node(clock: Clock, before_each_request: &str) -> Folder {
 /// No request has this field, so reading it raises a `KeyError`.
 const RAISE_KEY_ERROR: &str = "body['peers']";
 
-/// Excludes every other fault, and lets Kvorum decide whether to kill nodes.
+/// Excludes every other fault, without asking for kills.
 const NO_FAULTS_BUT_KILL: &str = "no-pause,no-partition,no-cut,no-drop,no-delay,no-duplicate";
 
 /// Returns the arguments for a short test of one node.
@@ -111,15 +110,6 @@ fn a_program_runs_in_real_time_without_ticks_or_with_the_real_time_flag() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_real_time_test_does_not_kill_nodes_that_save_no_data() {
-    let report = store_node(Clock::Real, "pass").json(&test_with_faults(NO_FAULTS_BUT_KILL), 0);
-
-    assert_eq!(report["faults"]["kill"], Value::Null);
-    assert_contains_all(&report["notes"].to_string(), &["No nodes were killed"]);
-}
-
-#[test]
-#[ignore = "needs Python and Node.js"]
 fn a_real_time_test_names_the_scenarios_that_it_skipped() {
     let report = store_node(Clock::Real, "pass").json(&test_with_faults("pause"), 0);
 
@@ -130,16 +120,14 @@ fn a_real_time_test_names_the_scenarios_that_it_skipped() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_real_time_test_kills_nodes_if_they_save_data_or_on_request() {
-    for (directory, faults) in
-        [("os.environ['KVORUM_DATA']", NO_FAULTS_BUT_KILL), ("os.getcwd()", "kill")]
-    {
+fn a_real_time_test_kills_nodes_whether_or_not_they_save_data() {
+    for directory in ["os.environ['KVORUM_DATA']", "os.getcwd()"] {
         // Each process creates a file, and exits if it finds another. So a restart fails the test.
         let create_file = format!("open({directory} + f'/{{os.getpid()}}.pid', 'w')");
         let check = format!("assert sum('.pid' in name for name in os.listdir({directory})) == 1");
         let folder = store_node(Clock::Real, &format!("{create_file}; {check}"));
 
-        let report = folder.json(&test_with_faults(faults), 1);
+        let report = folder.json(&test_with_faults(NO_FAULTS_BUT_KILL), 1);
 
         assert!(report["faults"]["kill"].is_u64(), "{report}");
         assert_contains_all(&report["failure"]["events"].to_string(), &["kill n1", "restart n1"]);

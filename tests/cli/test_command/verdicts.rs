@@ -96,30 +96,61 @@ fn committing_entries_that_the_leader_has_not_confirmed_violates_safety() {
     assert_contains_all(&report["wrong_step"].to_string(), &["the leader has not confirmed"]);
 }
 
+/// Creates a folder whose `raft.js` is `program`, except that a node doesn't save its vote for
+/// another node. That violates nothing until a node crashes at the wrong moment.
+fn folder_with_unsaved_vote(program: &str) -> Folder {
+    let (before_vote, after_vote) = program.split_once(" = from;").expect("a vote");
+    let without_save = after_vote.replacen("this.save(node);", "", 1);
+    Folder::with_files(&[("raft.js", &format!("{before_vote} = from;{without_save}"))])
+}
+
+const SHORT_TEST: &str = "test raft.js --runs 1 --nodes 3 --faults none";
+const SHORT_SWARM: &str = "swarm --program raft.js --seeds 0..1 --faults none";
+
 #[test]
-fn a_forbidden_step_is_a_warning_by_default_and_a_failure_with_strict() {
-    // The node votes without saving its vote, which is harmless because nothing crashes.
-    let folder =
-        folder_with_edit(PRE_VOTE, "s.backed = src;\n      sync(s, io);", "s.backed = src;");
-    let test = "test raft.js --runs 1 --nodes 3 --faults none";
-    let step = "Raft forbids a step that was taken in a cluster of 3 nodes: n";
+fn a_forbidden_step_fails_if_the_fields_have_the_papers_names_or_are_declared() {
+    let declaration = "raftFields: { votedFor: 'choice' },\n  start(node) {";
+    let declared = RAFT.replace("votedFor", "choice").replace("start(node) {", declaration);
 
-    // By default, the test passes with a warning in its first line.
-    assert_contains_all(
-        first_line(&folder.stdout(test, 0)),
-        &[&format!("ok: no violation was found, but {step}"), "without saving"],
-    );
+    for program in [RAFT, &declared] {
+        let folder = folder_with_unsaved_vote(program);
 
-    // With `--strict`, it fails in the text, the JUnit report, and the JSON.
-    let strict = format!("{test} --strict --junit result.xml");
-    let report = folder.stdout(&strict, 1);
-    assert_contains_all(&report, &["because you used --strict"]);
-    assert_contains_all(first_line(&report), &[&format!("FAILED: {step}")]);
+        let report = folder.stdout(&format!("{SHORT_TEST} --junit result.xml --save run"), 1);
+
+        assert_contains_all(first_line(&report), &["FAILED: Raft forbids", "without saving"]);
+        assert_contains_all(&folder.read("result.xml"), &["failures=\"1\""]);
+        assert_contains_all(&folder.json("replay run", 1)["wrong_step"].to_string(), &["saving"]);
+        folder.stdout(SHORT_SWARM, 1);
+    }
+}
+
+#[test]
+fn a_forbidden_step_is_inconclusive_if_a_field_was_guessed() {
+    let folder = folder_with_unsaved_vote(&RAFT.replace("votedFor", "choice"));
+
+    let report = folder.stdout(&format!("{SHORT_TEST} --save run"), 2);
+
+    assert_contains_all(first_line(&report), &["INCONCLUSIVE", "raftFields", "without saving"]);
+    folder.stdout("replay run", 2);
+    folder.stdout(SHORT_SWARM, 2);
+}
+
+#[test]
+fn strict_turns_a_forbidden_step_into_a_failure_even_if_a_field_was_guessed() {
+    let folder = folder_with_unsaved_vote(&RAFT.replace("votedFor", "choice"));
+
+    let report = folder.json(&format!("{SHORT_TEST} --strict --junit result.xml"), 1);
+
+    assert_eq!(report["outcome"], "failed");
     assert_contains_all(
         &folder.read("result.xml"),
         &["failures=\"1\"", "name=\"strict\"><failure"],
     );
-    assert_eq!(folder.json(&strict, 1)["outcome"], "failed");
+}
+
+#[test]
+fn a_raft_that_saves_nothing_passes_if_it_need_not_survive_a_restart() {
+    folder_with_edit(RAFT, SAVE, "").stdout("test raft.js --runs 5 --faults no-kill", 0);
 }
 
 /// The line of `raft.js` that writes its persistent state to disk.
@@ -134,18 +165,7 @@ fn a_raft_that_saves_nothing_is_killed_and_fails() {
     let report = folder.json("test raft.js --runs 100", 1);
 
     assert_contains_all(&report["failure"]["events"].to_string(), &["restart"]);
-    assert_contains_all(&report["notes"].to_string(), &["doesn't save its term, vote, and log"]);
-    folder.stdout("test raft.js --runs 5 --faults no-kill", 0);
-}
-
-#[test]
-fn a_program_that_is_never_killed_is_told_so_in_the_verdict() {
-    let store = include_str!("../../../content/programs/store.js");
-    let folder = folder_with_edit(store, "node.save(", "node.log(");
-
-    let report = folder.stdout("test raft.js --runs 50 --property linearizability", 0);
-
-    assert_eq!(first_line(&report), "ok: no violation was found; not checked: restarts");
+    assert_contains_all(&report["notes"].to_string(), &["doesn't save anything"]);
 }
 
 /// Loses a write if the nodes save nothing.
@@ -169,6 +189,30 @@ fn a_programs_violation_fails_a_script_unless_it_is_expected_in_that_cluster() {
 
         assert_eq!(report["ok"], status == 0, "{ending}");
     }
+}
+
+const TWO_LEADERS: &str =
+    "cluster 3 seed 1\nrule step-down off\nwait leader\ntransfer n1\nwait 1s\n";
+
+#[test]
+fn a_violation_by_the_built_in_raft_fails_a_script_unless_it_is_expected() {
+    let expected = format!("{TWO_LEADERS}expect violates election-safety");
+    let folder = Folder::with_files(&[("story", TWO_LEADERS), ("expected", &expected)]);
+
+    let report = folder.stdout("run story", 1);
+
+    assert_contains_all(&report, &["add `expect violates ", "0 passed, 1 failed"]);
+    folder.stdout("trace story", 1);
+    folder.stdout("run expected", 0);
+}
+
+#[test]
+fn a_lesson_may_violate_a_property_without_expecting_it() {
+    let lesson = include_str!("../../../content/stories/openraft-old-leader-blocks.kvorum");
+    let folder = Folder::with_files(&[("lesson", lesson)]);
+
+    assert_eq!(folder.json("run lesson", 0)["violations"][0]["property"], "liveness");
+    folder.stdout("trace lesson", 0);
 }
 
 #[test]

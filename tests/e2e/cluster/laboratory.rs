@@ -297,23 +297,12 @@ async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
         .await
 }
 
-/// Turns off one kind of fault, and turns on the three that are off by default.
+/// Turns off one kind of fault.
 async fn toggle_fault_kinds_by_keyboard(page: &Page) -> Outcome {
-    page.tab_to("summary", "Faults: 13 of 16 kinds").await?;
+    page.tab_to("summary", "Faults: all kinds").await?;
     page.press_keys(Key::Enter + "").await?;
     page.tab_to("checkbox", "membership nodes are added and removed").await?;
     page.press_keys(" ").await?;
-    page.wait_for_text("Faults: 12 of 16 kinds").await?;
-
-    page.wait_for_text("The disk, ask, and demote faults are off by default.").await?;
-    for fault in [
-        "disk a disk fills up or fails, which stops its node",
-        "ask named clients send requests, even to followers",
-        "demote voters are demoted and learners are promoted",
-    ] {
-        page.tab_to("checkbox", fault).await?;
-        page.press_keys(" ").await?;
-    }
     page.wait_for_text("Faults: 15 of 16 kinds").await?;
     Ok(())
 }

@@ -84,7 +84,7 @@ async fn a_counterexample_shows_where_its_branches_diverge_and_pauses_at_the_vio
             // That's the state in which the script ends when it runs natively, in the same version.
             let with_version = |line: &str| match line.strip_prefix("cluster ") {
                 Some(rest) => {
-                    format!("cluster {rest} behavior {}\n", SimulationVersion::OF_SEARCHES)
+                    format!("cluster {rest} behavior {}\n", SimulationVersion::NEWEST)
                 }
                 None => format!("{line}\n"),
             };

@@ -311,7 +311,7 @@ impl Kvorum {
                 let serve = serve::simulated_cluster(&self.page, &self.store, embedded_app);
                 self.page.options.run(serve)
             }
-            Some(Command::Test(args)) => test::test(&args),
+            Some(Command::Test(args)) => test::test(args),
             Some(Command::Open { run, program, page }) => {
                 // A saved run can contain a JavaScript program, so open it in a worker process.
                 let serve_run = serve::open_run(&run, program.as_deref(), &page, embedded_app);

@@ -4,4 +4,5 @@ pub(crate) mod checks;
 mod leader_changes;
 pub(crate) mod run;
 pub(crate) mod scripts;
+pub(crate) mod step_verdict;
 pub(crate) mod wrong_step;

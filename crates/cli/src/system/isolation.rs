@@ -21,8 +21,22 @@ const START_ERROR: &str = "Couldn't start a process for the simulation";
 /// The worker is this binary with the same arguments, so it reaches this function too. Only there
 /// is `command` called.
 pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
+    isolate_reporting(threads, report_error, command)
+}
+
+/// Like [`isolate`], but calls `report` instead of printing an error if a limit is exceeded.
+pub(crate) fn isolate_reporting(
+    threads: usize,
+    report: impl FnOnce(ExceededLimit) + Send + 'static,
+    command: impl FnOnce() -> ExitCode,
+) -> CommandResult {
     let limits = Limits::from_env(threads)?;
     if worker::is_worker() {
+        let report_breach = |breach| {
+            // Dropping a `Progress` erases any progress line that the command was showing.
+            drop(Progress::begin());
+            report(breach);
+        };
         watchdog::start(limits, report_breach).context(START_ERROR)?;
         return Ok(command());
     }
@@ -40,10 +54,4 @@ pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
              may use too much memory or be nested too deeply."
         ),
     }
-}
-
-fn report_breach(breach: ExceededLimit) {
-    // Dropping a `Progress` erases any progress line that the command was showing.
-    drop(Progress::begin());
-    report_error(breach);
 }

@@ -134,7 +134,7 @@ pub(super) fn side_by_side(first: ArchivedBranch, second: ArchivedBranch) -> Arc
     let speed = if is_short { Speed::Automatic } else { Speed::passing(length, PLAYBACK_TIME) };
 
     let branches = vec![first, second];
-    let simulation_version = SimulationVersion::OF_SEARCHES.named();
+    let simulation_version = SimulationVersion::NEWEST.named();
     Archive { simulation_version, branches, speed, playing: true, ..Archive::default() }
 }
 

@@ -144,12 +144,6 @@ impl Bookmark {
         }
     }
 
-    /// Like [`Self::new`], but for a run that a search has found or shrunk.
-    pub fn of_search(recording: Recording, shown: Instant) -> Self {
-        let simulation_version = SimulationVersion::OF_SEARCHES.named();
-        Self { simulation_version, ..Self::new(recording, shown) }
-    }
-
     /// Creates a bookmark for the newest simulation version, with defaults for everything optional.
     pub fn new(recording: Recording, shown: Instant) -> Self {
         Self {

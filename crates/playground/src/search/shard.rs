@@ -10,11 +10,13 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Rule;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_search::{
-    BackgroundFaults, Effort, Finding, ShrunkRun, is_chance_stall, run_trial, shrink,
+    BackgroundFaults, Effort, Finding, Report, ShrunkRun, is_chance_stall, is_log_misread,
+    run_trial, shrink,
 };
-use kvorum_sim::check::Property;
+use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::layout::StateField;
+use kvorum_sim::program::module::{ModuleRef, Numbering};
 
 use crate::formats::{Archive, Bookmark};
 use crate::projection::rules::RuleView;
@@ -116,6 +118,7 @@ impl Shard {
     /// of seeds. Progress and the final result are reported through `send`.
     pub(super) fn run_with(self, options: &ShardOptions<'_>, send: &mut dyn FnMut(&WorkerReport)) {
         let prefers_short_runs = self.is_looking_for_race(options.setup);
+        let mut setup = options.setup.to_vec();
         let stride = self.stride.max(1);
         let mut next_seed = self.first;
         let mut unreported_runs = 0;
@@ -128,8 +131,7 @@ impl Shard {
             next_seed = next_seed.saturating_add(stride);
             let is_last_seed = next_seed >= self.end;
 
-            let (trial, recording, run) =
-                run_trial(&self.search, options.background, seed, options.setup);
+            let (trial, recording, run) = self.run_seed(seed, options.background, &mut setup);
             let is_bad_luck = is_chance_stall(&self.search, options.background, &recording, &run);
             let violated = match trial.finding {
                 Some(Finding::Broken(_, violation)) if !is_bad_luck => Some(violation.property),
@@ -165,6 +167,33 @@ impl Shard {
             }
         }
         send(&WorkerReport::Over);
+    }
+
+    /// Runs one trial. If it shows that Kvorum is misreading a lab's log, this changes `setup` to
+    /// stop reading the log and repeats the trial, as `kvorum test` does.
+    fn run_seed(
+        &self,
+        seed: u64,
+        background: BackgroundFaults,
+        setup: &mut [Action],
+    ) -> (Report, Recording, Run) {
+        let (report, recording, run) = run_trial(&self.search, background, seed, setup);
+        let is_false_alarm = matches!(
+            &report.finding,
+            Some(Finding::Broken(_, violation)) if is_log_misread(&run, violation)
+        );
+        if !is_false_alarm {
+            return (report, recording, run);
+        }
+
+        for action in setup.iter_mut() {
+            if let Action::Program { source, .. } = action
+                && let Some(module) = source.module()
+            {
+                *source = ModuleRef { numbering: Numbering::without_log(), ..module }.source();
+            }
+        }
+        run_trial(&self.search, background, seed, setup)
     }
 
     /// Whether the search is looking for a linearizability violation in a program that has no
@@ -234,7 +263,7 @@ impl SearchHit {
 
         let speed = Speed::passing(violation.at.since(Time::ZERO), PLAYBACK_TIME);
         let bookmark =
-            Bookmark { digest: Some(digest), speed, ..Bookmark::of_search(recording, violation) };
+            Bookmark { digest: Some(digest), speed, ..Bookmark::new(recording, violation) };
 
         Self { seed, property, at: violation.at, before, after, link: bookmark.to_fragment() }
     }
@@ -385,18 +414,18 @@ mod tests {
 
     #[test]
     fn a_worker_finds_and_shrinks_a_run_and_links_to_where_it_breaks() {
-        // Without the step-down rule, seed 1 is the first to break election safety.
+        // Without the step-down rule, seed 2 is the first to break election safety.
         let all = reports(shard(Rule::StepDown, 0..10));
         let Some(WorkerReport::Small(find)) = all.last() else { panic!("{all:?}") };
-        assert_eq!((find.seed, find.property), (1, Property::ElectionSafety));
+        assert_eq!((find.seed, find.property), (2, Property::ElectionSafety));
         assert!(find.after < find.before, "{find:?}");
-        assert!(all.contains(&WorkerReport::Found { seed: 1 }), "{all:?}");
+        assert!(all.contains(&WorkerReport::Found { seed: 2 }), "{all:?}");
 
         // The link and the report's text both point to the violation.
         let bookmark = Bookmark::parse(&find.link).unwrap();
         assert_eq!(bookmark.shown.at, find.at);
         let line = WorkerReport::Small(find.clone()).to_string();
-        let start = format!("small 1 election-safety {} ", find.at.as_micros());
+        let start = format!("small 2 election-safety {} ", find.at.as_micros());
         assert!(line.starts_with(&start), "{line}");
 
         // It plays from its beginning and pauses where the property breaks.

@@ -239,18 +239,6 @@ impl Run {
     /// Whether `fault` may be injected right now.
     fn allows(&self, fault: Fault) -> bool {
         self.plan.allows(fault, self.journal().system())
-            && !(fault == Fault::KILL && self.skips_kills())
-    }
-
-    /// Whether to hold back kills because the program hasn't saved anything, so a restart would
-    /// lose all its data. Kills are never held back if the user asked for them by name, or if the
-    /// program runs Raft, whose guarantees depend on its persistent state.
-    fn skips_kills(&self) -> bool {
-        !self.plan.kills_without_data
-            && self.plan.allows(Fault::KILL, self.journal().system())
-            && !self.plan.requests_by_name(Fault::KILL)
-            && self.has_saved_nothing()
-            && !self.traffic().is_raft()
     }
 
     /// Whether the cluster runs a Maelstrom program and every node's data folder is empty.

@@ -20,9 +20,6 @@ pub struct Plan {
     pub faults: FaultChoice,
     /// Whether the cluster may hold data from earlier runs. If so, the clients use fresh keys.
     pub has_old_data: bool,
-    /// Whether the default faults include kills even for a program that has saved nothing and
-    /// isn't recognized as Raft.
-    pub kills_without_data: bool,
     /// How many beats a cluster without faults may take to serve a request.
     pub liveness_timeout_beats: u32,
     /// How many beats the nodes may take to converge at the end.
@@ -50,7 +47,6 @@ impl Plan {
             workload,
             faults,
             has_old_data: false,
-            kills_without_data: true,
             liveness_timeout_beats: 30,
             convergence_timeout_beats: 15,
             recovery_time: Duration::ZERO,

@@ -46,8 +46,6 @@ pub struct Report {
     pub failure: Option<Failure>,
     /// Why the run didn't test enough to pass, even though it found no violation.
     pub inconclusive: Option<MissingEvidence>,
-    /// Whether no nodes were killed because the program doesn't keep any data on disk.
-    pub has_skipped_kills: bool,
     /// Hints for interpreting the result.
     pub notes: Vec<String>,
 }
@@ -125,7 +123,6 @@ impl Report {
             nodes: run.nodes.len() as u64,
             failure: failure.map(|failure| failure.with_node_names(names)),
             inconclusive: None,
-            has_skipped_kills: run.skips_kills(),
             notes: Vec::new(),
         };
 
@@ -200,12 +197,6 @@ impl Report {
             hints.push(
                 "Nodes were killed before this failure, and the program didn't save anything in \
                  $KVORUM_DATA. If it isn't meant to survive a restart, use --faults no-kill.",
-            );
-        }
-        if self.has_skipped_kills {
-            hints.push(
-                "No nodes were killed because the program didn't save anything in $KVORUM_DATA. To \
-                 test restarts anyway, use --faults kill.",
             );
         }
         if failed_after(Fault::Wipe) {

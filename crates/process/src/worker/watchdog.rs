@@ -43,7 +43,10 @@ thread_local! {
 }
 
 /// Starts the watchdog. If a limit is exceeded, it calls `report` and exits the process.
-pub fn start(limits: Limits, report: fn(ExceededLimit)) -> io::Result<()> {
+pub fn start(
+    limits: Limits,
+    report: impl FnOnce(ExceededLimit) + Send + 'static,
+) -> io::Result<()> {
     let watch = move || {
         while !is_orphan() {
             if let Some(breach) = check_limits(limits) {

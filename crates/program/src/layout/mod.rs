@@ -35,6 +35,9 @@ pub struct Layout {
     pub messages: MessageLayout,
     /// The fields that the program's memory is known to have.
     found_fields: Vec<StateField>,
+    /// Whether Kvorum had to guess what any of those fields means. It doesn't for a field that the
+    /// program declares, or that has the paper's name.
+    pub has_guessed_fields: bool,
     /// Whether the program deletes the start of its log without a count that we can follow.
     has_untracked_compaction: bool,
     /// After how many entries the program takes a snapshot, rounded up.
@@ -60,6 +63,7 @@ impl Layout {
             memory,
             messages,
             found_fields,
+            has_guessed_fields: true,
             snapshot_interval,
             ..Self::default()
         }

@@ -83,7 +83,7 @@ impl Fault {
     }
 
     /// Whether this fault ends a node's process, so that the node has to be restarted.
-    const fn ends_process(self) -> bool {
+    pub const fn ends_process(self) -> bool {
         matches!(self, Self::Kind(FaultKind::Kill | FaultKind::Tear | FaultKind::Disk))
     }
 

@@ -80,7 +80,7 @@ impl ShrunkRun {
         // Leave out the header that marks a recording, because those can't contain expectations.
         let mut commands = String::new();
         // Writing to a string can't fail.
-        let _ = self.recording.write_lines(&mut commands, SimulationVersion::OF_SEARCHES.named());
+        let _ = self.recording.write_lines(&mut commands, SimulationVersion::NEWEST.named());
 
         let last_action_at = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
         let time_to_violation = self.shown.at.since(last_action_at);

@@ -1,6 +1,8 @@
 //! Combines the checkers' results from all the runs of a search into one result per property. The
 //! outcome doesn't depend on the order in which the runs are added.
 
+use std::collections::BTreeSet;
+
 use kvorum_sim::check::{
     CheckResult, CheckResults, MissingEvidence, Property, Run, check_result_of,
 };
@@ -15,6 +17,8 @@ pub struct SearchChecks {
     /// The number of runs in which the linearizability checker gave up, so that their responses
     /// don't count as evidence.
     pub undecided_runs: u64,
+    /// The properties that were violated while the search was looking for another one.
+    pub ignored_violations: BTreeSet<&'static str>,
     /// The search is inconclusive unless some run was able to check this property.
     required_property: Option<Property>,
 }
@@ -46,6 +50,13 @@ impl SearchChecks {
             self.undecided_runs += 1;
         }
 
+        if let Some(wanted) = wanted {
+            // A stall may be bad luck, which only a search for liveness violations looks into.
+            let violated = run.violations().iter().map(|(_, violation)| violation.property);
+            let ignored = violated.filter(|other| ![wanted, Property::Liveness].contains(other));
+            self.ignored_violations.extend(ignored.map(Property::name));
+        }
+
         let check_results = match wanted {
             Some(property) => vec![(property.name(), run.check_result(property))],
             None => run.check_results(),
@@ -67,6 +78,7 @@ impl SearchChecks {
     pub fn merge(&mut self, other: &Self) {
         self.required_property = self.required_property.or(other.required_property);
         self.undecided_runs += other.undecided_runs;
+        self.ignored_violations.extend(&other.ignored_violations);
         for (property, check_result) in &other.check_results {
             self.add_check_result(property, check_result.clone());
         }

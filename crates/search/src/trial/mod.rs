@@ -4,9 +4,9 @@
 //! Most trials then go through the phases in `long_trial.rs`. The other modules adapt trials to a
 //! particular Raft rule or to a user's program.
 //!
-//! Links and tests identify a trial by its seed, so the order of the random draws must not change.
-//! That's why the modules use separate random streams, and why some values are drawn even when they
-//! won't be used.
+//! Tests identify a trial by its seed, so changing the order of the random draws means finding new
+//! seeds. That's why the modules use separate random streams, and why some values are drawn even
+//! when they won't be used.
 
 mod bursts;
 mod long_trial;
@@ -19,7 +19,7 @@ mod targeted_faults;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::{NodeId, Rule, SimulationVersion};
+use kvorum_raft::{NodeId, Rule};
 use kvorum_script::recording::replay::step_to_time;
 use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Property, Run, Violation, WrongStep};
@@ -35,6 +35,9 @@ const TRIAL_STREAM: u64 = 3;
 
 /// The maximum number of nodes that a trial starts with.
 pub const MAX_SWARM_NODES: u32 = 7;
+
+/// In a search for any violation, one in this many trials exercises the store's properties.
+const TRIALS_PER_STORE_TRIAL: u64 = 4;
 
 /// How long the cluster has to elect a leader and reach agreement after the faults are repaired.
 const QUIET_PERIOD: Duration = Duration::from_secs(10);
@@ -52,7 +55,8 @@ pub struct Search {
     pub faults: Vec<FaultKind>,
     /// The rules that about half of the runs target, if `faults` allows the necessary kinds.
     pub aimed_at: Vec<Rule>,
-    /// Whether clients also use revisions, transactions, expiry, and watches.
+    /// Whether clients use revisions, transactions, expiry, and watches in every trial. Otherwise,
+    /// they do so only as far as the wanted properties call for it.
     pub has_store_workload: bool,
 }
 
@@ -115,20 +119,13 @@ impl Search {
     /// the property that this puts at risk.
     pub fn for_rule(rule: Rule) -> Self {
         let wanted = Property::named(rule.about().falls);
-        let faults = Self::usual_faults(&[rule]);
-        Self { switched: vec![rule], wanted, faults, ..Self::default() }
+        Self { switched: vec![rule], wanted, ..Self::default() }
     }
 
     /// Creates a search for any bug in a program. About half of its trials attack each new leader.
     pub fn for_programs() -> Self {
         let aimed_at = vec![Rule::CurrentTermCommit, Rule::VoteOnDisk, Rule::ReadConfirmation];
         Self { aimed_at, ..Self::default() }
-    }
-
-    /// Returns the kinds of faults to inject by default. A search with switched rules leaves out
-    /// the newer kinds, so that the seeds that are known to find a violation keep finding it.
-    pub fn usual_faults(switched: &[Rule]) -> Vec<FaultKind> {
-        if switched.is_empty() { FaultKind::ALL.to_vec() } else { FaultKind::first() }
     }
 
     /// Runs the trial for `seed`.
@@ -144,6 +141,16 @@ impl Search {
     /// Like [`Search::record`], but first performs `initial_actions`, such as [`Action::Program`].
     pub fn record_after(&self, seed: u64, initial_actions: &[Action]) -> (Report, Recording) {
         record_trial(self, BackgroundFaults::ALL, seed, initial_actions)
+    }
+
+    /// Whether the trial for `seed` has clients that exercise the store's properties.
+    fn uses_store_features(&self, seed: u64) -> bool {
+        match self.wanted {
+            _ if self.has_store_workload => true,
+            Some(property) => Property::OF_STORE.contains(&property),
+            // These clients make a counterexample longer, so the first seeds go without them.
+            None => seed % TRIALS_PER_STORE_TRIAL == TRIALS_PER_STORE_TRIAL - 1,
+        }
     }
 
     fn allows_fault(&self, kind: FaultKind) -> bool {
@@ -169,35 +176,6 @@ pub fn run_trial(
     seed: u64,
     initial_actions: &[Action],
 ) -> (Report, Recording, Run) {
-    let new_run = |cluster_config| Run::about(cluster_config, search.wanted);
-    generate_and_run(new_run, search, background, seed, initial_actions)
-}
-
-/// Like [`Search::record`], but uses the given simulation version. A seed draws its faults in the same
-/// way in every version, so this reproduces a report from an earlier release.
-pub fn run_with_simulation_version(
-    search: &Search,
-    seed: u64,
-    simulation_version: SimulationVersion,
-) -> (Report, Recording) {
-    let new_run = |cluster_config| {
-        let mut run = Run::with_simulation_version(cluster_config, simulation_version);
-        run.cluster_mut().be_quiet();
-        run
-    };
-    let (report, recording, _) =
-        generate_and_run(new_run, search, BackgroundFaults::ALL, seed, &[]);
-    (report, recording)
-}
-
-/// Generates the trial for `seed`, and runs it on a cluster that `new_run` creates.
-fn generate_and_run(
-    new_run: impl FnOnce(ClusterConfig) -> Run,
-    search: &Search,
-    background: BackgroundFaults,
-    seed: u64,
-    initial_actions: &[Action],
-) -> (Report, Recording, Run) {
     let mut rng = Rng::new(seed, TRIAL_STREAM);
     let mut setup = Setup::draw(search, &mut rng);
     let aim = Aim::draw(search, seed);
@@ -205,10 +183,12 @@ fn generate_and_run(
         setup.adapt_to(aim);
     }
 
-    let run = new_run(ClusterConfig { nodes: setup.nodes, seed });
-    let mut trial = Trial::from_run(run, search.wanted, background);
-    trial.store_clients = search.has_store_workload.then(|| StoreClients::new(seed));
+    let cluster_config = ClusterConfig { nodes: setup.nodes, seed };
+    let mut trial = Trial::new(cluster_config, search.wanted, background);
     trial.try_actions(initial_actions.to_vec());
+    if search.uses_store_features(seed) && !trial.cluster().has_programs() {
+        trial.store_clients = Some(StoreClients::new(seed));
+    }
     for rule in &search.switched {
         trial.try_action(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
@@ -247,12 +227,7 @@ impl Trial {
         wanted: Option<Property>,
         background: BackgroundFaults,
     ) -> Self {
-        Self::from_run(Run::about(cluster_config, wanted), wanted, background)
-    }
-
-    /// Starts a trial on a run in which nothing has happened yet.
-    fn from_run(run: Run, wanted: Option<Property>, background: BackgroundFaults) -> Self {
-        let cluster_config = run.cluster().cluster_config();
+        let run = Run::about(cluster_config, wanted);
         let recording = Recording { cluster_config, actions: Vec::new() };
         Self { run, recording, wanted, background, store_clients: None }
     }

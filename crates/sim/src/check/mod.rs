@@ -132,7 +132,7 @@ impl Run {
     /// if it's `None`. The cluster behaves as usual but runs faster, because it doesn't record
     /// facts and checks linearizability only if the search needs that.
     pub fn about(cluster_config: ClusterConfig, target: Option<Property>) -> Self {
-        let mut run = Self::with_simulation_version(cluster_config, SimulationVersion::OF_SEARCHES);
+        let mut run = Self::new(cluster_config);
         run.checks_linearizability = matches!(target, None | Some(Property::Linearizability));
         run.cluster.be_quiet();
         run

@@ -9,6 +9,9 @@ use super::settings::{SearchSettings, Target};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value, selected_index};
 
+const TARGETING_NOTE: &str = "With certain rules off, about half of the runs use the enabled faults \
+    to target whatever those rules protect.";
+
 const MIN_NODES: u32 = 3;
 const RUN_COUNTS: [u32; 5] = [100, 1_000, 20_000, 200_000, 1_000_000];
 
@@ -112,16 +115,7 @@ fn fault_choices(settings: &SettingsHandle) -> Html {
             <div class="finder-faults" role="group" aria-label="Kinds of faults">
                 { for FaultKind::ALL.map(fault_checkbox) }
             </div>
-            <small>{ default_faults_note() }</small>
+            <small>{ TARGETING_NOTE }</small>
         </details>
     }
-}
-
-fn default_faults_note() -> String {
-    let [first, second, third] = FaultKind::LATER.map(FaultKind::name);
-    format!(
-        "The {first}, {second}, and {third} faults are off by default. Turning them on changes the \
-         faults that every seed produces. With certain rules off, about half of the runs use the \
-         enabled faults to target whatever those rules protect."
-    )
 }

@@ -32,7 +32,7 @@ impl Default for SearchSettings {
             max_nodes: 5,
             max_runs: 20_000,
             first_seed: "0".to_string(),
-            faults: FaultKind::first(),
+            faults: FaultKind::ALL.to_vec(),
         }
     }
 }

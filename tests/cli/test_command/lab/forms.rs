@@ -185,7 +185,7 @@ fn a_leader_may_commit_an_old_entry_that_a_follower_knows_is_committed() {
 #[ignore = "needs Go"]
 fn committing_an_old_entry_by_counting_replicas_is_a_wrong_step() {
     // This is the bug from Figure 8 of the paper.
-    let report = lab_with_terms().variant_text("test . --part B --runs 2", "lagging figure-8", 0);
+    let report = lab_with_terms().variant_text("test . --part B --runs 2", "lagging figure-8", 2);
 
     assert_contains_all(&report, &["by counting copies"]);
 }
@@ -241,7 +241,7 @@ fn deleting_or_keeping_the_wrong_entries_for_a_snapshot_is_a_wrong_step() {
         ("dropped", "even though the snapshot ends at entry"),
         ("kept", "n4 replaces an entry that conflicts with the leader's log but keeps entry"),
     ] {
-        let report = folder.variant_text("test . --part D --runs 10 --faults none", variant, 0);
+        let report = folder.variant_text("test . --part D --runs 10 --faults none", variant, 2);
 
         let (_, step) = report.split_once("first wrong step").expect(&report);
         assert!(step.lines().next().unwrap().contains(words), "{report}");

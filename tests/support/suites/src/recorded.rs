@@ -14,9 +14,9 @@ use kvorum_raft::SimulationVersion;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_script::{Command, parse_command};
-use kvorum_search::{Search, run_with_simulation_version};
+use kvorum_search::Search;
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{ClusterConfig, FaultKind};
+use kvorum_sim::cluster::ClusterConfig;
 
 /// The actions of the run in `digests.txt`, each with the number of events that precede it.
 const ACTIONS: &[(u64, &str)] = &[
@@ -107,7 +107,7 @@ pub const CLIENT_SCRIPTS: [(&str, &str); 3] = [
 /// The seeds of the random runs in `swarm.txt`.
 pub const SWARM_SEEDS: Range<u64> = 0..50;
 
-/// The simulation version that `digests.txt` and `swarm.txt` were recorded with.
+/// The simulation version that `digests.txt` was recorded with.
 fn recorded_simulation_version() -> SimulationVersion {
     SimulationVersion::numbered(2).expect("old versions stay supported")
 }
@@ -115,10 +115,8 @@ fn recorded_simulation_version() -> SimulationVersion {
 /// Performs a random run for each seed. Returns one line per run, with its seed, its number of
 /// events, and its final digest.
 pub fn swarm_digests(seeds: Range<u64>) -> String {
-    // Use only the kinds of faults that existed when the file was recorded.
-    let search = Search { faults: FaultKind::first(), ..Search::default() };
     let summarize_run = |seed| {
-        let (report, _) = run_with_simulation_version(&search, seed, recorded_simulation_version());
+        let report = Search::default().run(seed);
         format!("{seed} {} {}\n", report.events, report.digest)
     };
     seeds.map(summarize_run).collect()

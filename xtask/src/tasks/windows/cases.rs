@@ -30,7 +30,7 @@ pub(super) const COMMANDS: &[(&str, &[&str])] = &[
     ("import crlf/etcd-1.log crlf/etcd-2.log crlf/etcd-3.log --save etcd.trace", &[PASSED]),
     ("replay etcd.trace", &[PASSED]),
     ("swarm --seeds 0..20", &["20 runs", PASSED]),
-    ("swarm --rule-off step-down --seeds 1..2 --shrink --link", &["run=1.", FAILED]),
+    ("swarm --rule-off step-down --seeds 0..20 --shrink --link", &["run=1.", FAILED]),
     ("swarm --program recursive.js --seeds 0..2", &[TOO_DEEP, FAILED]),
     ("grade answers", &["200 of 200", TOO_DEEP, "2 of 3 submissions passed", FAILED]),
 ];

@@ -69,9 +69,7 @@ pub(crate) struct SearchArgs {
     /// search does. You can use this option more than once
     #[arg(long = "aim-at", value_name = "NAME")]
     aims: Vec<String>,
-    /// Search for violations of this property, or use `any` to check them all. If you toggle
-    /// exactly one rule with `--rule-off`, the default is the property that the change is expected
-    /// to violate. Otherwise, the default is `any`
+    /// Search only for violations of this property. The default is `any`, which checks them all
     #[arg(long, value_name = "NAME")]
     property: Option<String>,
     /// The maximum number of nodes that a cluster can start with, from 3 to 7
@@ -85,12 +83,11 @@ pub(crate) struct SearchArgs {
     /// A comma-separated list of faults to inject. Use `no-kill` to exclude every fault that ends a
     /// process, or `none` to turn off every fault you haven't listed. The drop, delay, and
     /// duplicate faults stay enabled unless you list one of them or `none`. By default, all faults
-    /// are enabled, except that `--rule-off` leaves out disk, ask, and demote, and `--on` leaves
-    /// out ask
+    /// are enabled, except that `--on` leaves out ask
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     faults: Vec<String>,
-    /// The clients' workload. With `store`, they also use revisions, transactions, expiry, and
-    /// watches
+    /// The clients' workload. With `store`, they use revisions, transactions, expiry, and watches
+    /// in every run instead of in one of four
     #[arg(long, value_name = "NAME", value_parser = ["store"], conflicts_with_all = ["program", "on"])]
     workload: Option<String>,
 }
@@ -107,13 +104,9 @@ impl SearchArgs {
         if aimed_at.is_empty() && self.program_flags().is_some() {
             aimed_at = Search::for_programs().aimed_at;
         }
-        let wanted = match (self.property.as_deref(), switched.as_slice()) {
-            (Some("any"), _) => None,
-            (Some(name), _) => {
-                Some(parse_property(name).map_err(|why| anyhow!("{why:#}, or any"))?)
-            }
-            (None, [rule]) => Search::for_rule(*rule).wanted,
-            (None, _) => None,
+        let wanted = match self.property.as_deref() {
+            None | Some("any") => None,
+            Some(name) => Some(parse_property(name).map_err(|why| anyhow!("{why:#}, or any"))?),
         };
 
         let choice = if self.faults.is_empty() {
@@ -122,7 +115,7 @@ impl SearchArgs {
             self.faults.join(",").parse().map_err(Error::msg)?
         };
         let (faults, background) =
-            choose_faults(&choice, Search::usual_faults(&switched), self.on.is_some())?;
+            choose_faults(&choice, FaultKind::ALL.to_vec(), self.on.is_some())?;
 
         let program = self.program.as_deref().map(files::read_program).transpose()?;
         let engine = match &self.on {

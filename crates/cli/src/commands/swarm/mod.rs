@@ -21,6 +21,7 @@ use crate::files::output::{OutputOption, inputs_of_command};
 use crate::output::exit::CommandResult;
 use crate::output::say;
 use crate::report::checks;
+use crate::report::step_verdict::StepVerdict;
 use crate::report::wrong_step::ExplainedStep;
 
 pub(crate) use self::arguments::{FindingArgs, SearchArgs, choose_faults, parse_property};
@@ -37,18 +38,24 @@ struct SwarmResult {
     layout: Option<Layout>,
     /// The wrong steps that were explained, by seed.
     explained: BTreeMap<u64, ExplainedStep>,
+    /// What the wrong step in [`Totals::warning`] means for the search.
+    step_verdict: Option<StepVerdict>,
 }
 
 impl SwarmResult {
+    fn has_failed(&self) -> bool {
+        !self.totals.findings.is_empty() || self.step_verdict == Some(StepVerdict::Fails)
+    }
+
     /// Returns the reason why a search without findings doesn't count as a pass, if there is one.
     fn inconclusive(&self) -> Option<MissingEvidence> {
-        if !self.totals.findings.is_empty() {
+        if self.has_failed() {
             return None;
         }
         if self.totals.remaining_seeds.is_some() {
             return Some(interrupt::missing_evidence());
         }
-        self.totals.checked.missing_evidence()
+        self.totals.checked.missing_evidence().or_else(|| self.step_verdict?.missing_evidence())
     }
 }
 
@@ -68,7 +75,7 @@ pub(crate) fn swarm(args: &SearchArgs, flags: FindingArgs) -> CommandResult {
     } else {
         output::print_text(&result, args, flags, replay_command);
     }
-    Ok(checks::exit_status(!result.totals.findings.is_empty(), result.inconclusive().is_some()))
+    Ok(checks::exit_status(result.has_failed(), result.inconclusive().is_some()))
 }
 
 /// Runs the seeds, and then shrinks and saves the first finding if the user asked for that. Fails
@@ -126,7 +133,10 @@ fn search(
         }
         _ => None,
     };
-    Ok(SwarmResult { totals, tried_shrinking, shrunk, link, layout: plan.layout(), explained })
+    let harmless_step = totals.warning.as_ref().and_then(|report| report.wrong_step.as_ref());
+    let step_verdict = harmless_step.and_then(|step| StepVerdict::in_search(step, plan));
+    let layout = plan.layout();
+    Ok(SwarmResult { totals, tried_shrinking, shrunk, link, layout, explained, step_verdict })
 }
 
 /// Explains a JavaScript program's wrong steps, by seed. An explanation takes two more runs, so we

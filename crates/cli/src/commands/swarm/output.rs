@@ -2,15 +2,13 @@
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_diagnosis::Explanation;
-use kvorum_raft::SimulationVersion;
-use kvorum_script::recording::VERSION;
 use kvorum_search::{Report, ShrunkRun};
 use kvorum_sim::cluster::Action;
 use serde_json::{Value, json};
 
 use super::{FindingArgs, SearchArgs, SwarmResult};
 use crate::bug_search::{
-    format_extent, format_size, layout_to_json, size_to_json, undecided_note, whole_seconds,
+    format_extent, format_size, layout_to_json, search_notes, size_to_json, whole_seconds,
 };
 use crate::output::{print, say};
 use crate::report::wrong_step::ExplainedStep;
@@ -53,6 +51,7 @@ pub(super) fn to_json(result: &SwarmResult, replay_command: impl Fn(u64) -> Stri
         "warning": totals.warning.as_ref().map(run_to_json),
         "fields": layout.as_ref().map(layout_to_json),
         "judgments": checks::to_json(&totals.checked.check_results),
+        "ignored_violations": totals.checked.ignored_violations,
         "undecided_runs": totals.checked.undecided_runs,
         "inconclusive": result.inconclusive().as_ref().map(checks::missing_to_json),
     })
@@ -106,7 +105,7 @@ fn print_findings(result: &SwarmResult, replay_command: impl Fn(u64) -> String) 
     if findings.is_empty() {
         print(format_args!("{}", checks::to_text(&totals.checked.check_results)));
     }
-    if let Some(note) = undecided_note(&totals.checked) {
+    for note in search_notes(&totals.checked) {
         say!("note: {note}");
     }
     let extent = format_extent(totals.runs, totals.events, totals.lasted);
@@ -146,15 +145,10 @@ fn print_shrunk(shrunk: &ShrunkRun, flags: FindingArgs, link: Option<&str>, args
     }
 }
 
-/// Formats a shrunk run as a script. For a custom program, the script fails until the program is
-/// fixed. It leaves out the program's source and ends with the command that runs it instead.
+/// Formats a shrunk run as a script that fails at the violation. For a custom program, it leaves
+/// out the program's source and ends with the command that runs it instead.
 fn to_script(shrunk: &ShrunkRun, args: &SearchArgs) -> String {
-    let Some(program_flags) = args.program_flags() else {
-        let mut text = format!("{VERSION}\n");
-        // Writing to a string can't fail.
-        let _ = shrunk.recording.write_lines(&mut text, SimulationVersion::OF_SEARCHES.named());
-        return text;
-    };
+    let Some(program_flags) = args.program_flags() else { return shrunk.script() };
 
     let mut shrunk = shrunk.clone();
     shrunk.recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));

@@ -53,7 +53,7 @@ pub(crate) struct TestArgs {
     pub(super) seed: Option<u64>,
     /// A comma-separated list of faults to inject, such as kill,partition. To exclude a fault,
     /// prefix it with `no-`, as in `no-pause`. Use `none` to turn off every fault you haven't
-    /// listed. By default, nodes are killed if the program persists data or behaves like Raft
+    /// listed. Use `no-kill` if your program isn't meant to survive a restart
     #[arg(long, value_name = "LIST")]
     faults: Vec<FaultChoice>,
     /// Test a Go lab up to and including this part (A, B, C, or D) in a single search. By default,
@@ -63,8 +63,8 @@ pub(crate) struct TestArgs {
     /// Search only for violations of this property. Requires simulated time
     #[arg(long, value_name = "NAME", value_parser = parse_property)]
     pub(super) property: Option<Property>,
-    /// Fail the test if the program takes a step that Raft forbids, even if no property is
-    /// violated. Requires simulated time
+    /// Fail the test at any step that Raft forbids, even if Kvorum had to guess the program's
+    /// fields. Requires simulated time
     #[arg(long)]
     pub(super) strict: bool,
     /// The Maelstrom workload to run. Any workload other than lin-kv implies --real-time

@@ -31,7 +31,7 @@ impl Problem {
     }
 }
 
-/// Writes a case for each property. An extra case is added if `--strict` fails the test or the
+/// Writes a case for each property. An extra case is added if a wrong step fails the test or the
 /// result is inconclusive.
 pub(super) fn write_report(args: &TestArgs, report: &TestReport) -> Result<()> {
     let full_text = text::plain(report);
@@ -48,7 +48,7 @@ pub(super) fn write_report(args: &TestArgs, report: &TestReport) -> Result<()> {
         cases.push(Case { name, problem });
     }
 
-    if report.is_strict
+    if report.has_fatal_step()
         && let Some(step) = report.warning()
     {
         let problem = Problem::new("failure", &step.to_headline(), &full_text);

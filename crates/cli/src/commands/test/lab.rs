@@ -19,6 +19,7 @@ use super::simulated::{self, Budget};
 use crate::bug_search::Plan;
 use crate::files::lab::{LoadedLab, apply_options};
 use crate::output::note;
+use crate::report::step_verdict::StepVerdict;
 
 /// A part needs this many runs to pass, because even a lab that never holds an election survives
 /// the first few dozen.
@@ -80,7 +81,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
             advice: "Use --part to choose the part you're working on.",
         });
     }
-    Ok(report)
+    Ok(report.with_step_verdict())
 }
 
 /// Tests the parts in order, and returns the report for the first one that doesn't pass, or for the
@@ -117,6 +118,8 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
             earlier.notes.push(EarlierNote::Other(note));
             numbering = Numbering::without_log();
             if report.wrong_step.is_some() {
+                report.step_verdict =
+                    Some(if args.strict { StepVerdict::Fails } else { StepVerdict::Unconfirmed });
                 earlier.keep_warning(report);
             } else {
                 program.numbering = numbering;
@@ -213,6 +216,7 @@ impl EarlierSearches {
             && report.wrong_step.is_none()
         {
             report.wrong_step = warning.wrong_step;
+            report.step_verdict = warning.step_verdict;
             report.repeat = warning.repeat;
             // The final search has overwritten the file for `--save` with one of its own runs.
             if args.save.is_none() {

@@ -11,7 +11,7 @@ use kvorum_go::describe_waiting_goroutines;
 use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::faults::lab;
-use kvorum_search::{Fault, ShrunkRun};
+use kvorum_search::{Fault, ShrunkRun, confirmation};
 use kvorum_sim::check::{CheckResult, CheckResults, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{FactKind, Machine};
 use kvorum_sim::program::Failure as ProgramFailure;
@@ -43,7 +43,7 @@ pub(super) fn explain(report: &mut TestReport, shrunk: &ShrunkRun) {
 
     let reads_log = run.cluster().module().is_some_and(|module| !module.numbering.has_no_log);
     if reads_log && shrunk.violation.rests_on_fields() && run.observed_violation().is_none() {
-        let Some(later) = kvorum_lab::confirmation(&run) else {
+        let Some(later) = confirmation(&run) else {
             withdraw_failure(report, &run);
             return;
         };

@@ -22,6 +22,7 @@ mod text;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use anyhow::{Error, Result, anyhow, bail};
 use kvorum_process::maelstrom::NodeCommand;
@@ -35,7 +36,7 @@ use crate::output::exit::{CommandResult, EXIT_ERROR};
 use crate::output::{Progress, note, print, report_error, say};
 use crate::real_cluster::fault_injection::ClusterKind;
 use crate::real_cluster::nodes;
-use crate::system::isolation::isolate;
+use crate::system::isolation::isolate_reporting;
 use crate::{bug_search, files};
 
 pub(crate) use self::arguments::TestArgs;
@@ -44,10 +45,11 @@ const NO_TICKS: &str =
     "the program doesn't ask for ticks (see docs/test-your-system/nodes.md#simulated-time)";
 
 /// Runs the test, reports its result or error, and returns the exit status.
-pub(crate) fn test(args: &TestArgs) -> ExitCode {
+pub(crate) fn test(args: TestArgs) -> ExitCode {
+    let args = &Arc::new(args);
     let inputs = args.inputs();
     if let Err(why) = prepare_junit_file(args, &inputs) {
-        report_error(why);
+        print_error(args, &format!("{why:#}"));
         return ExitCode::from(EXIT_ERROR);
     }
 
@@ -68,7 +70,7 @@ fn prepare_junit_file(args: &TestArgs, inputs: &[PathBuf]) -> Result<()> {
 
 /// Picks the kind of test that fits the target, runs it, and reports the result. Returns an error,
 /// which hasn't been reported yet, if it can't get that far.
-fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
+fn test_target(args: &Arc<TestArgs>, inputs: &[PathBuf]) -> CommandResult {
     if let Some(file) = &args.save {
         OutputOption::Save.check(file, inputs)?;
     }
@@ -82,7 +84,12 @@ fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
     files::lab::reject_stray_part(&args.words(), args.part).map_err(prefer_usage_error)?;
     if let Some(file) = args.javascript_file() {
         interrupt::install_handler()?;
-        return isolate(bug_search::thread_count(), || {
+        let watchdog_args = Arc::clone(args);
+        let report_breach = move |breach| {
+            // The watchdog sets the exit status.
+            let _ = conclude(&watchdog_args, Err(anyhow!("{breach}")));
+        };
+        return isolate_reporting(bug_search::thread_count(), report_breach, || {
             conclude(args, test_javascript(args, file).map_err(prefer_usage_error))
         });
     }
@@ -188,12 +195,7 @@ fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
     match &result {
         Ok(report) if args.json => say!("{}", json::report_to_json(report)),
         Ok(report) => print(format_args!("{}", text::colored(report))),
-        Err(why) => report_error(why),
-    }
-    if args.json
-        && let Err(why) = &result
-    {
-        say!("{}", json::error_to_json(&args.target_name(), why));
+        Err(why) => print_error(args, why),
     }
 
     if let Err(why) = junit_result {
@@ -201,4 +203,12 @@ fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
         return ExitCode::from(EXIT_ERROR);
     }
     result.map_or(ExitCode::from(EXIT_ERROR), |report| report.exit_status())
+}
+
+/// Prints why the test couldn't run, and for `--json`, an object that says so too.
+fn print_error(args: &TestArgs, why: &str) {
+    report_error(why);
+    if args.json {
+        say!("{}", json::error_to_json(&args.target_name(), why));
+    }
 }

@@ -33,7 +33,7 @@ const LISTED_FAULTS: [&str; 8] =
 pub(super) fn test(args: &TestArgs, target: &ClusterKind) -> Result<TestReport> {
     let seed = seed_or_random(args.seed)?;
     let defaults = Plan::new(args.duration(), seed, args.workload);
-    let plan = Plan { faults: args.faults(), kills_without_data: false, ..defaults };
+    let plan = Plan { faults: args.faults(), ..defaults };
     let mut plan = args.maelstrom.plan(plan, target.nodes(&args.setup));
     plan.check(target.system())?;
     ensure!(
@@ -90,7 +90,6 @@ fn build_report(args: &TestArgs, plan: &Plan, run: fault_injection::Report) -> R
         faults: run.counts.faults,
         performance: Some(run.performance),
         check_results,
-        skips_restarts: run.has_skipped_kills,
         inconclusive: if failure.is_some() { None } else { run.inconclusive },
         failure,
         notes: args.maelstrom.notes().chain(run.notes).collect(),

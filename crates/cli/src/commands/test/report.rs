@@ -18,6 +18,7 @@ use super::narration::Stall;
 use crate::files;
 use crate::files::output::OutputOption;
 use crate::report::checks;
+use crate::report::step_verdict::StepVerdict;
 use crate::report::wrong_step::{ExplainedStep, SourceLine};
 
 /// A failure in real time lists only this many of the most recent faults. A shrunk run lists all of
@@ -42,17 +43,17 @@ pub(super) struct TestReport {
     pub(super) check_results: CheckResults,
     /// The number of runs on which the linearizability checker gave up.
     pub(super) undecided_runs: u64,
-    /// Whether Kvorum decided not to kill any nodes, because the program keeps no data on disk.
+    /// Whether no nodes were killed because the program has no disk, like a Go module for Maelstrom.
     pub(super) skips_restarts: bool,
     pub(super) failure: Option<Failure>,
     /// Why the test doesn't pass even though nothing failed.
     pub(super) inconclusive: Option<MissingEvidence>,
     /// Set if a search of a lab found something other than an ordinary failure.
     pub(super) lab_finding: Option<LabFinding>,
-    /// The first step that Raft forbids. Without a failure, it is a warning.
+    /// The first step that Raft forbids.
     pub(super) wrong_step: Option<ExplainedStep>,
-    /// Whether a wrong step fails the test by itself.
-    pub(super) is_strict: bool,
+    /// What the wrong step means for the test if no property was violated.
+    pub(super) step_verdict: Option<StepVerdict>,
     /// Which fields of a JavaScript program hold Raft's state.
     pub(super) layout: Option<Layout>,
     /// The lines that no run executed. `None` if they're unknown or a failure ended the test.
@@ -192,8 +193,22 @@ impl TestReport {
         self.lab_finding == Some(LabFinding::Unconfirmed)
     }
 
+    /// Makes a test that would pass inconclusive if it has an unconfirmed wrong step. This comes
+    /// last, so that such a step doesn't keep a lab's later parts from being tested.
+    pub(super) fn with_step_verdict(mut self) -> Self {
+        if self.has_passed() {
+            self.inconclusive = self.step_verdict.and_then(StepVerdict::missing_evidence);
+        }
+        self
+    }
+
+    /// Whether a wrong step fails the test although no property was violated.
+    pub(super) fn has_fatal_step(&self) -> bool {
+        self.step_verdict == Some(StepVerdict::Fails)
+    }
+
     pub(super) fn has_failed(&self) -> bool {
-        self.failure.is_some() || (self.is_strict && self.wrong_step.is_some())
+        self.failure.is_some() || self.has_fatal_step()
     }
 
     pub(super) fn has_passed(&self) -> bool {

@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
-use kvorum_determinism::rng::Chance;
 use kvorum_determinism::text::counts::{counted, grouped};
-use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::Contradiction;
 use kvorum_playground::{Archive, Bookmark, ViewSource};
 use kvorum_process::live::to_trace_duration;
@@ -16,12 +15,11 @@ use kvorum_process::simulated_time::ProcessEngine;
 use kvorum_process::system::interrupt;
 use kvorum_raft::SimulationVersion;
 use kvorum_search::{
-    Activity, Fault, FaultChoice, MAX_SWARM_NODES, Replay, Search, ShrunkRun, Size, SteeredRun,
+    Activity, Fault, FaultChoice, MAX_SWARM_NODES, Search, ShrunkRun, Size, SteeredRun,
 };
-use kvorum_sim::check::{CheckResult, MissingEvidence, Property, Run};
-use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, FaultKind, Workload};
+use kvorum_sim::check::{CheckResult, MissingEvidence, Property};
+use kvorum_sim::cluster::FaultKind;
 use kvorum_sim::program::Source;
-use kvorum_sim::program::layout::StateField;
 use kvorum_trace::simulated::with_trace;
 use kvorum_trace::{Observation, format};
 use serde_json::json;
@@ -31,16 +29,14 @@ use super::report::{Clock, Extent, Failure, TestReport};
 use super::steering::{self, FoundRun, SearchResult};
 use super::{TestArgs, announce, lab_failure};
 use crate::bug_search::{
-    Plan, bookmark_at_end, bookmark_at_violation, format_extent, install_program, undecided_note,
+    Plan, bookmark_at_end, bookmark_at_violation, format_extent, saves_data, search_notes,
     whole_seconds,
 };
 use crate::commands::swarm;
 use crate::output::suggestion::command_with;
 use crate::report::run;
+use crate::report::step_verdict::StepVerdict;
 use crate::report::wrong_step::{ExplainedStep, SourceLine};
-
-/// The kinds of faults that end a node's process.
-const KILL_FAULTS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Tear, FaultKind::Disk];
 
 /// The faults that can't be recognized from a run's actions, so we can't tell whether they
 /// occurred.
@@ -52,11 +48,8 @@ const UNCOUNTED_FAULTS: [Fault; 5] = [
     Fault::Delay,
 ];
 
-/// How long a healthy cluster gets to persist something before we assume that it never does.
-const PERSIST_TIMEOUT: Duration = Duration::from_secs(10);
-
-const UNSAVED_RAFT_NOTE: &str = "The program behaves like Raft but doesn't save its term, vote, and \
-    log. If it isn't meant to survive a restart, use --faults no-kill.";
+const UNSAVED_NOTE: &str = "Nodes were killed, and the program doesn't save anything. If it isn't \
+    meant to survive a restart, use --faults no-kill.";
 
 /// How long shrinking may take in a test with a time limit. It could otherwise take very long,
 /// because a module's steps can be slow and a flood of messages has many steps.
@@ -91,80 +84,27 @@ pub(super) fn test(
     program: Source,
     engine: Option<Arc<ProcessEngine>>,
 ) -> Result<TestReport> {
-    let choice = args.faults();
-    let (mut faults, mut background) =
-        swarm::choose_faults(&choice, FaultKind::ALL.to_vec(), engine.is_some())?;
-    announce_limits(args);
-
-    // Unless the user asks for kills, they're injected only if the program should survive them.
-    let wants_kills = KILL_FAULTS.iter().any(|kind| choice.allows(Fault::Kind(*kind), false));
-    let kills_by_default = !wants_kills && choice.allows(Fault::KILL, true);
-    let durability = kills_by_default.then(|| observe_durability(&program));
-    let is_spared = durability == Some(Durability::MemoryOnly);
-    let injects_kills = wants_kills || (kills_by_default && !is_spared);
-    if !injects_kills {
-        faults.retain(|kind| !KILL_FAULTS.contains(kind));
-    }
+    let (faults, mut background) =
+        swarm::choose_faults(&args.faults(), FaultKind::ALL.to_vec(), engine.is_some())?;
     if !faults.contains(&FaultKind::Kill) {
         background = background.without_kills();
     }
+    announce_limits(args);
 
     let max_nodes = args.setup.nodes.unwrap_or(MAX_SWARM_NODES);
     let search = Search { wanted: args.property, max_nodes, faults, ..Search::for_programs() };
-    let plan = Plan { search, background, program: Some(program), engine };
+    let plan = Plan { search, background, program: Some(program.clone()), engine };
 
     let budget = Budget { time_limit: args.time_limit(), runs: args.runs };
     let mut report = search_and_report(args, &plan, budget).map_err(|why| match plan.engine {
         Some(_) => anyhow!("{why:#}\nTo test in real time instead, add --real-time."),
         None => why,
     })?;
-    if is_spared {
-        let note = "No nodes were killed because the program doesn't persist any data. To test \
-            restarts anyway, use --faults kill.";
-        report.notes.push(note.to_owned());
-        report.skips_restarts = true;
+    let has_killed = report.faults.keys().any(|fault| fault.ends_process());
+    if report.has_failed() && has_killed && !saves_data(&program) {
+        report.notes.push(UNSAVED_NOTE.to_owned());
     }
-    if durability == Some(Durability::UnsavedRaft) && report.faults.contains_key(&Fault::KILL) {
-        report.notes.push(UNSAVED_RAFT_NOTE.to_owned());
-    }
-    Ok(report)
-}
-
-/// Whether a program is meant to survive a restart.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Durability {
-    SavesData,
-    /// The program saves nothing, although Raft's guarantees depend on its persistent state.
-    UnsavedRaft,
-    /// The program saves nothing, and nothing says that it should.
-    MemoryOnly,
-}
-
-/// Watches what the program does while a three-node cluster serves one client.
-fn observe_durability(program: &Source) -> Durability {
-    let clients = Workload {
-        clients: 1,
-        keys: 1,
-        writes: Chance::from_ppm(800_000).unwrap_or_default(),
-        every: Duration::from_millis(100),
-        reads: Consistency::Linearizable,
-    };
-
-    let mut replay = Replay::new(ClusterConfig { nodes: 3, seed: 0 });
-    replay.act(Time::ZERO, &install_program(program.clone()));
-    replay.act(Time::ZERO, &Action::Clients(Some(clients)));
-
-    let has_no_data = |run: &Run| run.cluster().machines().all(|node| node.saved().is_none());
-    if !replay.pass(Time::ZERO + PERSIST_TIMEOUT, has_no_data) {
-        return Durability::SavesData;
-    }
-
-    // The checker counts a vote only if it recognizes the message as one of Raft's.
-    let has_raft_votes = replay.run().check_result(Property::OneVote).missing_evidence().is_none();
-    let has_raft_fields = [StateField::Term, StateField::Vote, StateField::Log]
-        .into_iter()
-        .all(|field| program.layout().name_of(field).is_some());
-    if has_raft_votes || has_raft_fields { Durability::UnsavedRaft } else { Durability::MemoryOnly }
+    Ok(report.with_step_verdict())
 }
 
 /// Runs one search and builds its report.
@@ -265,6 +205,11 @@ fn report_no_failure(
             if let Some(step) = &run.report.wrong_step {
                 report.wrong_step =
                     Some(ExplainedStep::new(step, &run.recording, run.report.events));
+                report.step_verdict = if args.strict {
+                    Some(StepVerdict::Fails)
+                } else {
+                    StepVerdict::in_search(step, plan)
+                };
             }
             Some((run.report, run.recording))
         }
@@ -308,8 +253,7 @@ fn report_without_outcome(args: &TestArgs, plan: &Plan, result: &SearchResult) -
         undecided_runs: checked.undecided_runs,
         layout: plan.layout(),
         unreached_lines: unreached.map(|lines| lines.iter().map(quote_line).collect()),
-        is_strict: args.strict,
-        notes: undecided_note(checked).into_iter().chain(chance_stall_note(result)).collect(),
+        notes: search_notes(checked).into_iter().chain(chance_stall_note(result)).collect(),
         repeat: command_with(&flags),
         ..TestReport::default()
     }

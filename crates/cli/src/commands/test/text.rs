@@ -39,12 +39,10 @@ pub(super) fn printable(text: &str) -> String {
 /// Formats the report. The verdict, such as `ok`, is returned separately so that it can be colored.
 fn verdict_and_details(report: &TestReport) -> (&'static str, String) {
     let (verdict, mut text) = headline(report);
-    if report.warning().is_some() {
-        text += if report.is_strict {
-            "No property was violated, but this step fails the test because you used --strict.\n"
-        } else {
-            "No property was violated. To make this step fail the test, use --strict.\n"
-        };
+    if report.has_fatal_step() {
+        text += "No property was violated in these runs, but a step like this can violate one.\n";
+    } else if report.warning().is_some() {
+        text += "No property was violated. To make this step fail the test, use --strict.\n";
     }
     if let Some(step) = &report.wrong_step {
         text += &format!("\n{}", step.to_text());
@@ -71,7 +69,7 @@ fn headline(report: &TestReport) -> (&'static str, String) {
     let warning = report.warning().map(ExplainedStep::to_headline);
     let (verdict, mut text) = match (&report.failure, &report.inconclusive, warning) {
         (Some(failure), ..) => ("FAILED", describe_failure(failure)),
-        (None, _, Some(warning)) if report.is_strict => ("FAILED", format!(": {warning}\n")),
+        (None, _, Some(warning)) if report.has_fatal_step() => ("FAILED", format!(": {warning}\n")),
         (None, Some(MissingEvidence { reason, advice }), warning) => {
             let warning = warning.map(|warning| format!(" {warning}.")).unwrap_or_default();
             ("INCONCLUSIVE", format!(": {reason}. {advice}{warning}\n"))

@@ -115,6 +115,9 @@ impl Discovery {
 
     /// Records that the program's memory holds `field` at `path`.
     fn record_field(&mut self, field: StateField, path: Path) {
+        if self.declared_path(field).is_none() && path.last_name() != Some(field.paper_name()) {
+            self.layout.has_guessed_fields = true;
+        }
         self.layout.memory.set_path(field, Some(path));
         self.layout.found_fields.push(field);
     }

@@ -13,6 +13,13 @@ use kvorum_sim::cluster::{Action, Consistency, Link, Machine, Status, Workload};
 /// Long enough for an election and some writes.
 const PHASE_DURATION: Duration = Duration::from_secs(3);
 
+/// Whether Kvorum seems to have mistaken another field for a lab's log. That's the case if
+/// `violation` shows only in the fields, and nothing in the program's behavior confirms it.
+pub fn is_log_misread(run: &Run, violation: &Violation) -> bool {
+    let reads_log = run.cluster().module().is_some_and(|module| !module.numbering.has_no_log);
+    reads_log && violation.rests_on_fields() && confirmation(run).is_none()
+}
+
 /// Looks for a violation that doesn't depend on guessing, either in this run or in a continuation.
 pub fn confirmation(run: &Run) -> Option<Violation> {
     if let Some(violation) = run.observed_violation() {
