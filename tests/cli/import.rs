@@ -48,7 +48,7 @@ fn a_log_with_two_clusters_is_reported_as_covering_only_one() {
 
     assert_contains_all(
         &output,
-        &["The report covers only this run.", "line 1: the cluster of Consul\n"],
+        &["The report covers only one run.", "line 1: the cluster of Consul\n"],
     );
 }
 
@@ -126,11 +126,11 @@ fn logs_over_the_total_size_limit_are_rejected() {
 fn a_leader_that_is_not_a_known_node_is_reported_by_name() {
     let import = ["import", &excerpt("announced-leader.log"), "--save", "announced.trace"];
     assert_contains_all(
-        &run_with_status(&import, 0),
+        &run_with_status(&import, 2),
         &["09:00:02.300  birch has taken over from n1"],
     );
 
-    let change = &json_with_status(&import, 0)["leader_changes"][0];
+    let change = &json_with_status(&import, 2)["leader_changes"][0];
     assert_eq!(change["to"], Value::Null);
     assert_eq!(change["to_name"], "birch");
 }
@@ -151,9 +151,9 @@ fn the_time_that_a_node_spent_without_a_leader_is_reported() {
     let import = ["import", &excerpt("unreachable-voters.log"), "--save", "voters.trace"];
     let lines =
         ["10:00:00.000  n1 had no known leader for at least 10.000 s", "connection refused"];
-    assert_contains_all(&run_with_status(&import, 0), &lines);
+    assert_contains_all(&run_with_status(&import, 2), &lines);
 
-    let report = json_with_status(&import, 0);
+    let report = json_with_status(&import, 2);
     assert_eq!(report["knowledge"]["n1"][0]["leaderless_us"], 10_000_000);
     assert_eq!(report["leader_changes"][0]["leaderless_node"], "n1");
 }
@@ -161,7 +161,7 @@ fn the_time_that_a_node_spent_without_a_leader_is_reported() {
 #[test]
 fn a_recognized_log_without_leader_changes_does_not_suggest_patterns() {
     let output =
-        run_with_status(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
+        run_with_status(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 2);
 
     assert_contains_all(
         &output,
@@ -183,6 +183,73 @@ fn a_period_is_listed_once_when_etcd_reports_its_new_leader_in_two_lines() {
         let (_, evidence) = report.split_once(period).unwrap();
         assert_contains_all(evidence.lines().next().unwrap(), &["changed leader from"]);
     }
+}
+
+#[test]
+fn a_conflict_between_unlabeled_lines_is_inconclusive_unless_they_are_from_one_group() {
+    let log = "raft2025/03/01 10:00:00 INFO: 1 became leader at term 2\n\
+        raft2025/03/01 10:00:03 INFO: 2 became leader at term 2\n";
+    let folder = Folder::with_files(&[("log", log)]);
+
+    for command in ["import log --save saved", "replay saved"] {
+        let report = folder.stdout(command, 2);
+        assert_contains_all(&report, &["Nothing was checked", "--one-group", "INCONCLUSIVE"]);
+    }
+    assert!(folder.json("replay saved", 2)["inconclusive"].is_object());
+
+    let report = folder.stdout("import log --one-group", 1);
+    assert_contains_all(&report, &["election-safety: VIOLATED"]);
+}
+
+#[test]
+fn a_syslog_day_with_one_digit_gives_the_same_report_as_with_two() {
+    let report_with = |padding: &str| {
+        let log = [(4, "leader at term 4"), (4, "follower at term 5"), (6, "leader at term 6")]
+            .map(|(day, role)| {
+                format!(
+                    "Jun {padding}{day} 09:15:02 db1 etcd[611]: 8e9e05c52164694d became {role}\n"
+                )
+            });
+        Folder::with_files(&[("log", &log.concat())]).stdout("import log", 0)
+    };
+
+    assert_eq!(report_with(" "), report_with("0"));
+    assert_eq!(report_with(""), report_with("0"));
+}
+
+#[test]
+fn a_term_that_decreases_is_a_violation_in_every_format() {
+    let folder = Folder::with_files(&[
+        ("table", "candidate {node} runs in {term}"),
+        ("custom", "10:00:01 a runs in 5\n10:00:02 a runs in 2\n"),
+        (
+            "course",
+            "001000 TERM S1 Converting to Candidate, calling election T5\n\
+             002000 TERM S1 Converting to Candidate, calling election T2\n",
+        ),
+        (
+            "hashicorp",
+            "2025/03/01 10:00:01 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 5\n\
+             2025/03/01 10:00:09 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 2\n",
+        ),
+    ]);
+
+    for logs in ["--patterns table custom", "course", "hashicorp"] {
+        let report = folder.json(&format!("import {logs}"), 1);
+
+        assert_eq!(report["judgments"]["monotonic"]["outcome"], "broken", "{logs}");
+    }
+}
+
+#[test]
+fn a_commit_index_that_decreases_is_not_checked_because_the_node_may_have_restarted() {
+    let log = r#"{"node": "a", "state": "leader", "term": 1, "commit": 4}
+        {"node": "a", "state": "follower", "term": 1, "commit": 0}"#;
+
+    let report = Folder::with_files(&[("log", log)]).json("import log", 0);
+
+    assert_eq!(report["verdicts"]["monotonic"], Value::Null);
+    assert_contains_all(&report["notes"].to_string(), &["Didn't check 1 line"]);
 }
 
 /// Creates two logs in a custom format, in which `a` and `b` both win term 2. The file `table` has
@@ -207,7 +274,7 @@ fn custom_logs_are_read_with_patterns_and_checked() {
     let folder = folder_with_custom_logs();
 
     // One log alone shows nothing wrong.
-    let output = run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log", 0);
+    let output = run_in(&folder, "import --save logs/first --patterns logs/table logs/a.log", 0);
     assert_contains_all(&output, &["logs/a.log: 1 of 2 lines understood\nn1 is a\n"]);
 
     // Together, the logs show two leaders in one term, and so does the saved trace.

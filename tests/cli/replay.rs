@@ -76,6 +76,20 @@ fn a_violation_is_reported_with_the_microsecond_at_which_it_happened() {
 }
 
 #[test]
+fn a_run_that_was_saved_after_a_rewind_is_checked_to_its_end() {
+    // A counterexample opens at its start.
+    let archive = COUNTEREXAMPLES[0].archive().expect("the counterexample runs");
+    let property = COUNTEREXAMPLES[0].rule.about().falls;
+    let file = write_file("rewound.kvorum", &archive.to_string());
+
+    let report = json_with_status(&["replay", &file], 1);
+
+    assert_eq!(report["judgments"][property]["outcome"], "broken");
+    assert_eq!(report["at_us"], 0, "the state is that of the saved position");
+    assert_contains_all(&replay_stdout(&[&file], 1), &["checked to the end", "VIOLATED"]);
+}
+
+#[test]
 fn a_saved_run_can_be_run_as_a_script() {
     let file = write_file("script.kvorum", &run_with_kill_and_write().archive().to_string());
 
@@ -203,18 +217,13 @@ fn link_to_trace_at_120_ms() -> String {
 }
 
 #[test]
-fn a_link_to_a_trace_is_checked_only_up_to_its_position() {
+fn a_link_to_a_trace_is_checked_to_its_end() {
     let link = link_to_trace_at_120_ms();
     let email = write_file("trace-in-mail.txt", &format!("Look at this:\n{link}\n"));
     let full_report = run_with_status(&["replay", TWO_LEADERS], 1);
 
     for run in [&link, &email] {
-        let text = run_with_status(&["replay", run], 0);
-        assert!(text.contains("at 0.120000 s"), "{text}");
-        assert!(!text.contains("is the leader of term"), "{text}");
-
-        // `--end` checks the rest of the trace too.
-        assert_eq!(run_with_status(&["replay", run, "--end"], 1), full_report);
+        assert_eq!(run_with_status(&["replay", run], 1), full_report);
     }
 }
 

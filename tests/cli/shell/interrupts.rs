@@ -187,7 +187,7 @@ fn an_interrupted_run_on_processes_saves_a_replayable_recording() {
     let report = interrupt_after(command.spawn().unwrap(), "> wait", 2);
 
     assert_contains_all(&report, &["Interrupted during slow (script 1 of 1): 0 passed, 0 failed"]);
-    folder.stdout("replay saved", 0);
+    assert_contains_all(&folder.stdout("replay saved", 2), &["n2: running", "INCONCLUSIVE"]);
 }
 
 #[test]

@@ -12,14 +12,13 @@ use kvorum_trace::import::{
     Import, ImportError, JSON_LAYOUT_HINT, LogFile, Omissions, Options, Patterns,
     WHOLE_SECONDS_NOTE,
 };
-use kvorum_trace::{Dialect, Observation, format, import};
+use kvorum_trace::{Dialect, Observation, TraceEvent, format, import};
 
 use crate::files;
 use crate::files::hints::{FileKind, import_folder_error, wrong_command_hint};
 use crate::files::output::OutputOption;
 use crate::output::exit::CommandResult;
-use crate::output::{note, print, quoted, say};
-use crate::report::checks::exit_status;
+use crate::output::{note, print, quoted};
 use crate::report::run::Report;
 
 const BYTES_PER_MIB: u64 = 1 << 20;
@@ -51,6 +50,10 @@ pub(crate) struct ImportArgs {
     /// first run that fails, or the last run if none fail
     #[arg(long, value_name = "NUMBER")]
     run: Option<usize>,
+    /// Check the logs as those of a single Raft group. You need this only for a program that embeds
+    /// etcd's raft library, because such a program may run several groups with the same node IDs
+    #[arg(long)]
+    one_group: bool,
     /// Save the trace to this file, which you can open in the app. The default is a new file named
     /// imported.trace, or imported-2.trace and so on if that name is taken
     #[arg(long, value_name = "FILE")]
@@ -60,39 +63,31 @@ pub(crate) struct ImportArgs {
     json: bool,
 }
 
-/// Saves the trace and prints a summary. Exits with status 1 if a property is violated.
+/// Saves the trace, prints a summary, and exits with the status of its checks.
 pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     if let Some(file) = &args.save {
         let inputs = args.files.iter().chain(&args.patterns).chain(&args.mapping);
         OutputOption::Save.check(file, inputs)?;
     }
 
-    let (mut import, summary) = import_logs(args)?;
-    let saved_file = save_trace(&import, args.save.as_deref())?;
+    let (import, summary) = import_logs(args)?;
+    let events = import.into_trace();
+    let saved_file = save_trace(&events, args.save.as_deref())?;
     let saved_message = saved_message(saved_file.as_deref());
 
-    // In text, the notes are part of the summary. JSON has no summary, so the report carries them.
+    let report = Report::new(Observation::of_events(events)?.at_end());
     if !args.json {
-        import.notes.clear();
-    } else if saved_file.is_none() {
-        import.notes.push(saved_message.clone());
-    } else if args.save.is_none() {
+        print(format_args!("{summary}{saved_message}\n\n"));
+    } else if saved_file.is_none() || args.save.is_none() {
         note!("{saved_message}");
     }
-
-    let trace = Observation::of_import(import)?;
-    let report = Report::new(trace.at_end());
-    if args.json {
-        say!("{}", report.to_json())
-    } else {
-        print(format_args!("{summary}{saved_message}\n\n{report}"))
-    }
+    let status = report.conclude(args.json);
 
     // The report is worth having on its own, but a missing file that the user asked for is an error.
     if let (Some(file), None) = (&args.save, saved_file) {
         bail!("{} wasn't saved, because {}.", file.display(), TraceError::TooLong);
     }
-    Ok(exit_status(!report.has_no_violation(), false))
+    Ok(status)
 }
 
 /// Reads and merges the logs. Returns the result, along with a summary of what was understood.
@@ -105,7 +100,7 @@ fn import_logs(args: &ImportArgs) -> Result<(Import, String)> {
         Some(file) => files::parse(file, Dialect::read)?,
         None => Dialect::default(),
     };
-    let options = Options { patterns, dialect, run: args.run };
+    let options = Options { patterns, dialect, run: args.run, is_one_group: args.one_group };
 
     check_total_size(&args.files)?;
     let texts = read_logs(&args.files)?;
@@ -248,11 +243,10 @@ fn summarize(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> St
     for (node, name) in &import.nodes {
         text += &format!("n{node} is {}\n", Word(name));
     }
-    text.extend(import.notes.iter().map(|note| format!("{note}\n")));
 
     let Omissions { lines, runs, .. } = omissions;
     if !runs.is_empty() {
-        text += "The report covers only this run. To choose a different one, use --run NUMBER:\n";
+        text += "The report covers only one run. To choose a different one, use --run NUMBER:\n";
         for (run, title) in runs.iter().take(MAX_LISTED_RUNS) {
             text += &format!("  run {run}, from {title}\n");
         }
@@ -270,9 +264,9 @@ fn summarize(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> St
 
 /// Writes the trace to `chosen`, or else to a new file, and returns its path. Returns `None` without
 /// writing anything if the trace would be too large to open.
-fn save_trace(import: &Import, chosen: Option<&Path>) -> Result<Option<PathBuf>> {
+fn save_trace(events: &[TraceEvent], chosen: Option<&Path>) -> Result<Option<PathBuf>> {
     let mut text = String::new();
-    for event in &import.events {
+    for event in events {
         text += &format::write(event);
         if text.len() > MAX_TRACE_BYTES {
             return Ok(None);

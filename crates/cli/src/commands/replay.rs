@@ -1,5 +1,7 @@
 //! `kvorum replay` replays a link, a saved run, or a trace, and reports what the checkers found.
 
+use std::process::ExitCode;
+
 use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_playground::view::{Check, RaftDeviation};
 use kvorum_playground::{Playground, ViewSource};
@@ -9,70 +11,112 @@ use serde_json::{Value, json};
 use crate::files::program_override;
 use crate::files::saved_run::{OpenedRun, divergence_warning, open};
 use crate::output::exit::CommandResult;
-use crate::output::{print, say};
+use crate::output::{bad, print, say};
 use crate::report::checks;
-use crate::report::run::{Report, describe_position, has_no_violation, node_line, state_to_json};
+use crate::report::run::{
+    Report, add_checks_json, describe_position, has_no_violation, node_line, state_to_json,
+};
+use crate::report::step_verdict::StepVerdict;
 use crate::report::wrong_step::{ExplainedStep, format_source_lines, with_explanation};
 
-/// Replays a run or a trace and prints the result. Exits with status 1 if a property is violated.
+/// Replays a run or a trace, prints the result, and exits with the status of its checks.
 pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) -> CommandResult {
-    let opened = program_override::apply(open(run, end)?, program)?;
-    let (text, object, has_no_violation) = match opened {
-        OpenedRun::Run(playground) => {
-            (to_text(&playground), to_json(&playground), has_no_violation(&*playground))
-        }
-        OpenedRun::Trace(observation) => {
-            let report = Report::new(*observation);
-            (report.to_string(), report.to_json(), report.has_no_violation())
-        }
+    let opened = open(run, end)?;
+    let is_rewound = matches!(&opened, OpenedRun::Run(shown) if has_future(shown));
+    let shown = match program_override::apply(opened, program)? {
+        OpenedRun::Run(playground) => playground,
+        OpenedRun::Trace(trace) => return Ok(Report::new(trace.at_end()).conclude(json)),
     };
 
-    if json {
-        say!("{object}")
-    } else {
-        print(format_args!("{text}"))
+    // The state is that of the saved position, but a violation after it counts too.
+    if is_rewound && let OpenedRun::Run(whole) = program_override::apply(open(run, true)?, program)?
+    {
+        return Ok(conclude(&shown, &whole, json));
     }
-    Ok(checks::exit_status(!has_no_violation, false))
+    Ok(conclude(&shown, &shown, json))
 }
 
-fn to_json(playground: &Playground) -> Value {
-    let mut object = state_to_json(playground);
-    object["digest"] = json!(playground.digest().to_string());
-    object["modified"] = json!(playground.view().summary.modified.to_string());
+/// Whether the run goes on after its current position.
+fn has_future(playground: &Playground) -> bool {
+    let archive = playground.archive();
+    let branch = archive.branches.get(archive.current);
+    branch.is_some_and(|branch| branch.shown != branch.played || branch.done.is_some())
+}
 
-    let wrong_step = playground.wrong_step().map(|step| explain_step(playground, &step).to_json());
+/// Prints the state of `shown` and the checks of `whole`, which is the same run at its end.
+fn conclude(shown: &Playground, whole: &Playground, json: bool) -> ExitCode {
+    let step_verdict = judge_harmless_step(whole);
+    let inconclusive = step_verdict.and_then(StepVerdict::missing_evidence);
+    let is_step_fatal = step_verdict == Some(StepVerdict::Fails);
+
+    if json {
+        let mut object = to_json(shown, whole);
+        object["inconclusive"] = json!(inconclusive.as_ref().map(checks::missing_to_json));
+        say!("{object}");
+    } else {
+        print(format_args!("{}", to_text(shown, whole)));
+        if is_step_fatal {
+            say!("{}: No property was violated, but Raft forbids this step.", bad("FAILED"));
+        }
+        inconclusive.iter().for_each(checks::print_inconclusive);
+    }
+    checks::exit_status(!has_no_violation(whole) || is_step_fatal, inconclusive.is_some())
+}
+
+/// Judges the run's wrong step, if it has one that didn't lead to a violation.
+fn judge_harmless_step(playground: &Playground) -> Option<StepVerdict> {
+    if !has_no_violation(playground) {
+        return None;
+    }
+    let step = playground.forbidden_step()?;
+
+    // A run doesn't say whether its program is meant to survive a restart.
+    let must_survive_restarts = false;
+    Some(StepVerdict::of(&step, &playground.program()?.source, must_survive_restarts))
+}
+
+fn to_json(shown: &Playground, whole: &Playground) -> Value {
+    let mut object = state_to_json(shown);
+    object["digest"] = json!(shown.digest().to_string());
+    object["modified"] = json!(shown.view().summary.modified.to_string());
+
+    add_checks_json(whole, &mut object);
+    let wrong_step = whole.forbidden_step().map(|step| explain_step(whole, &step).to_json());
     object["wrong_step"] = json!(wrong_step);
-    if let Some(stall) = diagnose_stall(playground) {
+    if let Some(stall) = diagnose_stall(whole) {
         object["stall"] = with_explanation(json!({}), &stall);
     }
-    if let Some(event) = playground.differs_from() {
+    if let Some(event) = whole.differs_from() {
         object["differs_from_event"] = json!(event);
     }
     object
 }
 
-fn to_text(playground: &Playground) -> String {
-    let view = playground.view();
-    let mut text = format!("{}\ndigest {}\n", describe_position(playground), playground.digest());
-    if let Some(warning) = divergence_warning(playground) {
+fn to_text(shown: &Playground, whole: &Playground) -> String {
+    let view = shown.view();
+    let mut text = format!("{}\ndigest {}\n", describe_position(shown), shown.digest());
+    if let Some(warning) = divergence_warning(whole) {
         text += &format!("{warning}\n");
     }
-    if playground.is_paper() {
+    if shown.is_paper() {
         text += "Raft as in Figure 2 of the paper\n";
     }
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
     }
-
     text.extend(view.nodes.iter().map(|node| node_line(node, true)));
-    text += &checks::to_text(&playground.check_results());
 
-    if let Some(stall) = diagnose_stall(playground) {
+    if whole.instant() != shown.instant() {
+        text += &format!("checked to the end of the run, {}\n", describe_position(whole));
+    }
+    text += &checks::to_text(&whole.check_results());
+
+    if let Some(stall) = diagnose_stall(whole) {
         text += "possible causes of the stall:\n";
         text += &format_source_lines(Vec::new(), &stall, None);
     }
-    if let Some(step) = playground.wrong_step().or_else(|| playground.forbidden_step()) {
-        text += &explain_step(playground, &step).to_text();
+    if let Some(step) = whole.forbidden_step() {
+        text += &explain_step(whole, &step).to_text();
     }
     text
 }

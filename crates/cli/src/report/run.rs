@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::process::ExitCode;
 
 use anyhow::Result;
 use kvorum_determinism::text::counts::counted;
@@ -12,11 +13,12 @@ use kvorum_playground::projection::values::readable_value;
 use kvorum_playground::view::{Check, Contradiction, ContraryFact, NodeView, Part, Status};
 use kvorum_playground::{Archive, Input, ViewSource};
 use kvorum_script::Question;
-use kvorum_sim::check::{CheckResults, Property};
+use kvorum_sim::check::{CheckResults, MissingEvidence, Property};
 use kvorum_trace::Observation;
 use serde_json::{Value, json};
 
 use crate::files::saved_run::replay;
+use crate::output::{print, say};
 use crate::report::{checks, leader_changes};
 
 /// A report on a trace at its current position. It covers the state of each node, the checkers'
@@ -40,6 +42,26 @@ impl Report {
         has_no_violation(&self.trace)
     }
 
+    /// Prints the report as a command's result, and returns the exit status. A trace in which
+    /// nothing could be checked is inconclusive.
+    pub(crate) fn conclude(&self, as_json: bool) -> ExitCode {
+        let has_evidence = self.trace.checks().iter().any(Check::has_evidence);
+        let inconclusive = (!has_evidence).then(|| MissingEvidence {
+            reason: "no property could be checked".to_owned(),
+            advice: "The report explains what's missing.",
+        });
+
+        if as_json {
+            let mut object = self.to_json();
+            object["inconclusive"] = json!(inconclusive.as_ref().map(checks::missing_to_json));
+            say!("{object}");
+        } else {
+            print(format_args!("{self}"));
+            inconclusive.iter().for_each(checks::print_inconclusive);
+        }
+        checks::exit_status(!self.has_no_violation(), inconclusive.is_some())
+    }
+
     pub(crate) fn check_results(&self) -> CheckResults {
         self.trace.check_results()
     }
@@ -52,6 +74,7 @@ impl Report {
     /// [`state_to_json`].
     pub(crate) fn to_json(&self) -> Value {
         let mut object = state_to_json(&self.trace);
+        add_checks_json(&self.trace, &mut object);
         object["engine"] = json!(self.trace.engine());
 
         // A store that the trace doesn't reveal shouldn't look like an empty one.
@@ -165,7 +188,7 @@ pub(crate) fn has_no_violation(source: &dyn ViewSource) -> bool {
     source.checks().iter().all(|check| !check.is_violated())
 }
 
-/// Formats the current time, the nodes, and the checkers' results of a run or a trace as JSON.
+/// Formats the current time and the nodes of a run or a trace as JSON.
 pub(crate) fn state_to_json(source: &dyn ViewSource) -> Value {
     let view = source.view();
     json!({
@@ -173,9 +196,13 @@ pub(crate) fn state_to_json(source: &dyn ViewSource) -> Value {
         "events": view.clock.events,
         "leader": view.summary.leader.map(|leader| leader.to_string()),
         "nodes": view.nodes.iter().map(node_to_json).collect::<Vec<_>>(),
-        "verdicts": verdicts_to_json(source),
-        "judgments": checks::to_json(&source.check_results()),
     })
+}
+
+/// Adds the checkers' results to a JSON object.
+pub(crate) fn add_checks_json(source: &dyn ViewSource, object: &mut Value) {
+    object["verdicts"] = verdicts_to_json(source);
+    object["judgments"] = checks::to_json(&source.check_results());
 }
 
 /// Lists the properties that hold or are violated. Those that weren't checked are left out.

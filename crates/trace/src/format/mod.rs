@@ -109,6 +109,9 @@ pub struct SystemInfo {
     /// Whether the nodes started with data left over from an earlier run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_old_data: bool,
+    /// For imported logs, sentences that explain what was chosen, corrected, or skipped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
 }
 
 /// The kind of system. It determines what can be observed and deduced, and which commands work.

@@ -19,6 +19,8 @@ pub(super) enum LineCorrection {
     DateInferred,
     /// Moved because parts of its file are out of order.
     Moved,
+    /// Its commit index is lower than the node's previous one, as it would be after a restart.
+    UnloggedRestart,
 }
 
 /// The lines that were skipped or corrected in the same way.
@@ -58,6 +60,9 @@ impl<'a> LineNotes<'a> {
                     ("Used nearby lines to date", "with a missing or incomplete date")
                 }
                 LineCorrection::Moved => ("Moved", "because parts of the file are out of order"),
+                LineCorrection::UnloggedRestart => {
+                    ("Didn't check", "with a lower commit index, which a restart would explain")
+                }
             };
             let count = counted(tally.count, "line", "lines");
             let first_line = lines::quote(tally.first, files);

@@ -153,11 +153,11 @@ pub(super) fn is_last(source_line: SourceLine<'_>, files: &[LogFile<'_>]) -> boo
 pub(super) fn host_in_prefix(line: &str) -> Option<&str> {
     const MAX_PREFIX_WORDS: usize = 6;
     // In syslog, the process follows the month, day, time, and host.
+    const SYSLOG_TIME_COLUMN: usize = 2;
     const SYSLOG_PROCESS_COLUMN: usize = 4;
 
-    // Syslog's date has a fixed width, so its time of day is always at the same offset.
     let is_syslog =
-        line.get(6..16).is_some_and(|time| time.ends_with(' ') && timestamp::has_time(time));
+        line.split_whitespace().nth(SYSLOG_TIME_COLUMN).is_some_and(timestamp::has_time);
     let is_host = |word: &str| word.starts_with(char::is_lowercase) && !word.ends_with(':');
 
     // Except for kubectl's, the name is the word before the process or the bar.

@@ -30,7 +30,7 @@ use self::statement::{ParsedLogs, Run, SourceLine, Statement};
 use super::cluster::Cluster;
 use super::dialect::Dialect;
 use super::format::time_precision::TimePrecision;
-use super::format::{MAX_TRACE_BYTES, System, TraceError, TraceEvent};
+use super::format::{MAX_TRACE_BYTES, System, TraceError, TraceEvent, TraceEventKind};
 
 pub use self::formats::Patterns;
 pub use self::timestamp::format_date;
@@ -71,6 +71,8 @@ pub struct Options {
     /// The run to import, counted from 1, if the files have several. The default is the first that
     /// violates a property, then the first whose test failed, and otherwise the last.
     pub run: Option<usize>,
+    /// Whether the lines that don't name their Raft group are known to come from a single one.
+    pub is_one_group: bool,
 }
 
 /// An imported trace, with details about how it was made.
@@ -85,6 +87,17 @@ pub struct Import {
     pub understood: Vec<usize>,
     /// Sentences that explain what was chosen, corrected, or skipped.
     pub notes: Vec<String>,
+}
+
+impl Import {
+    /// Returns the events with the notes in the first one, so that a saved trace keeps them.
+    pub fn into_trace(mut self) -> Vec<TraceEvent> {
+        if let Some(TraceEvent { what: TraceEventKind::Begun(info), .. }) = self.events.first_mut()
+        {
+            info.notes = self.notes;
+        }
+        self.events
+    }
 }
 
 /// The parts of the files that an [`Import`] does not contain.
@@ -134,16 +147,11 @@ pub fn is_trace(text: &str) -> bool {
 
 /// Converts one log to a trace. Fails at the first unreadable line, or if no line is understood.
 pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
-    read_with_notes(text).map(|import| import.events)
-}
-
-/// Like [`read`], but also returns the notes.
-pub(crate) fn read_with_notes(text: &str) -> Result<Import, TraceError> {
     if text.len() > MAX_TRACE_BYTES {
         return Err(TraceError::TooLong);
     }
     match import_with_all_notes(&[LogFile { name: "", text }], &Options::default()) {
-        Ok(import) => Ok(import),
+        Ok(import) => Ok(import.into_trace()),
         Err(ImportError::Line { line, why, .. }) => Err(TraceError::Line(line, why)),
         Err(ImportError::Unknown | ImportError::NoSuchRun(_)) => Err(TraceError::Empty),
     }
@@ -227,7 +235,7 @@ fn import_unwrapped(
             files.iter().find_map(|file| Format::detect(file.text)).ok_or(ImportError::Unknown)?
         }
     };
-    let mut logs = parse(&format, files)?;
+    let mut logs = parse(&format, files, options.is_one_group)?;
     let understood = logs.understood_counts();
     let lines = quote_unrecognized_lines(&logs, files);
     let lacks_fractions = lacks_fractions(&logs);
@@ -237,8 +245,14 @@ fn import_unwrapped(
     for mut run in logs.runs {
         let own_names = run.own_names.take();
         let names = own_names.as_ref().unwrap_or(&logs.names);
-        let merger = TraceMerger { format: &format, files, names, dialect: &options.dialect };
-        traces.extend(merge_run(&merger, run, is_from_etcd_server, &mut logs.line_notes));
+        let follows_test = !format.is_server_log() && !traces.is_empty();
+        let dialect = &options.dialect;
+        let merger = TraceMerger { format: &format, files, names, dialect, follows_test };
+        traces.extend(if options.is_one_group {
+            merger.merge(run, &mut logs.line_notes)
+        } else {
+            merge_run(&merger, run, is_from_etcd_server, &mut logs.line_notes)
+        });
     }
 
     let run_count = traces.len();
@@ -289,17 +303,23 @@ fn merge_run<'a>(
 
     let mut traces = merger.merge(unchecked, &mut LineNotes::default());
     for trace in &mut traces {
+        // Otherwise, a later run that passes would be imported instead, and hide the conflict.
+        trace.has_failed = true;
         trace.notes.push(format!(
             "Nothing was checked, because the lines don't name their Raft group, and they conflict \
-             ({violation}). If there's only one group, add `group=1` to the \
-             end of every line, and import them again."
+             ({violation}). If there's only one group, use `kvorum import --one-group`, or add \
+             `group=1` to the end of every line."
         ));
     }
     traces
 }
 
 /// Turns the files' lines into statements, or fails at the first unreadable line.
-fn parse<'a>(format: &Format, files: &[LogFile<'a>]) -> Result<ParsedLogs<'a>, ImportError> {
+fn parse<'a>(
+    format: &Format,
+    files: &[LogFile<'a>],
+    is_one_group: bool,
+) -> Result<ParsedLogs<'a>, ImportError> {
     let error_at = |source_line: SourceLine<'_>, why| ImportError::Line {
         file: files[source_line.file].name.into(),
         line: source_line.line,
@@ -315,7 +335,7 @@ fn parse<'a>(format: &Format, files: &[LogFile<'a>]) -> Result<ParsedLogs<'a>, I
         }
     }
 
-    let mut logs = format.read(files);
+    let mut logs = format.read(files, is_one_group);
     match logs.first_error.take() {
         Some((source_line, why)) => Err(error_at(source_line, why)),
         None => Ok(logs),

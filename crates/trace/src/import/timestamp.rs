@@ -233,10 +233,15 @@ fn parse_trailing_date(text: &[u8]) -> Option<(Precision, i64)> {
         return Some((Precision::Year, days_since_epoch(valid_date(year, month, day)?)));
     }
 
-    // Syslog leaves out the year, and may pad the day with a space.
-    let date = text.last_chunk::<{ "Mmm DD ".len() }>()?;
-    let (month, _) = (1..).zip(MONTHS).find(|(_, name)| date.starts_with(name.as_bytes()))?;
-    let day = parse_digits(date, 4, 2).or_else(|| parse_digits(date, 5, 1))?;
+    // Syslog leaves out the year. It pads the day with a space, which a copy may have lost.
+    let (_separator, text) = text.split_last()?;
+    let day_len = text.iter().rev().take(2).take_while(|byte| byte.is_ascii_digit()).count();
+    let (before_day, day) = text.split_at(text.len() - day_len);
+    let day = parse_digits(day, 0, day_len)?;
+
+    let (_separator, before_day) = before_day.split_last()?;
+    let before_day = before_day.trim_ascii_end();
+    let (month, _) = (1..).zip(MONTHS).find(|(_, name)| before_day.ends_with(name.as_bytes()))?;
     Some((Precision::Day, days_since_epoch(valid_date(DEFAULT_YEAR.into(), month, day)?)))
 }
 
@@ -300,6 +305,15 @@ mod tests {
             "Feb 29 07:08:09.010",
         ] {
             assert_eq!(format_date(from_text(text).unwrap() / 1_000), text);
+        }
+    }
+
+    #[test]
+    fn a_syslog_day_with_one_digit_is_parsed_however_it_is_padded() {
+        for date in ["Jun 04", "Jun  4", "Jun 4"] {
+            let at = from_text(&format!("{date} 09:15:02 db1")).unwrap();
+
+            assert_eq!(format_date(at / 1_000), "Jun 04 09:15:02.000", "{date}");
         }
     }
 

@@ -9,7 +9,7 @@ use kvorum_playground::{BadLink, ViewSource};
 use kvorum_script::recording::LIMITS;
 
 use super::{Observation, Source};
-use crate::format::{TraceError, TraceEvent};
+use crate::format::{TraceError, TraceEvent, TraceEventKind};
 use crate::import::Import;
 use crate::{format, import};
 
@@ -26,7 +26,7 @@ impl Observation {
             if format::is_native_trace(text) {
                 format::read(text_to_read).and_then(Self::of_events)
             } else {
-                import::read_with_notes(text_to_read).and_then(Self::of_import)
+                import::read(text_to_read).and_then(Self::of_events)
             }
         };
 
@@ -43,11 +43,11 @@ impl Observation {
 
     /// Opens imported events like [`Self::of_events`], and keeps the importer's notes.
     pub fn of_import(import: Import) -> Result<Self, TraceError> {
-        Ok(Self { notes: import.notes, ..Self::of_events(import.events)? })
+        Self::of_events(import.into_trace())
     }
 
     /// Sentences that describe what the importer chose, corrected, or left out when it read the
-    /// logs. A trace file has no notes.
+    /// logs.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
@@ -60,6 +60,11 @@ impl Observation {
         }
 
         let mut observation = Self::new(Source::File);
+        if let Some(TraceEventKind::Begun(info)) = events.first().map(|event| &event.what) {
+            // Anyone can write a trace, and its notes are printed to a terminal.
+            let printable = |note: &String| note.replace(char::is_control, "");
+            observation.notes = info.notes.iter().map(printable).collect();
+        }
         observation.hear(events);
         observation.seek_to_time(Time::ZERO);
         observation.is_playing = true;

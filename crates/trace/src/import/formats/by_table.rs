@@ -49,8 +49,13 @@ pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut Parse
 }
 
 /// Reads the lines as one cluster's, and starts over if they turn out to come from several Raft
-/// groups. Each group then becomes a run.
-pub(super) fn read_etcd<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+/// groups. Each group then becomes a run. With `is_one_group`, only a label can show that.
+pub(super) fn read_etcd<'a>(
+    table: &Patterns,
+    files: &[LogFile<'a>],
+    is_one_group: bool,
+    logs: &mut ParsedLogs<'a>,
+) {
     let truncated_ends = files.iter().map(TruncatedEnds::of).collect();
     let input = Input { table, files, is_etcd: true, truncated_ends };
     let lines = logs.lines(files);
@@ -59,7 +64,13 @@ pub(super) fn read_etcd<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut 
     if groups == GroupCount::Several {
         logs.clear();
         read_groups(&input, logs, |source_line| Group::find(source_line.text));
-    } else if has_shared_id(logs) {
+        return;
+    }
+    if is_one_group {
+        return;
+    }
+
+    if has_shared_id(logs) {
         logs.clear();
         read_groups(&input, logs, |source_line| {
             let process = host_or_container(source_line).unwrap_or(files[source_line.file].title());

@@ -74,8 +74,8 @@ impl Format {
     }
 
     /// Reads the files, and reads them again if one turns out to have its newest line first.
-    pub(super) fn read<'a>(&self, files: &[LogFile<'a>]) -> ParsedLogs<'a> {
-        let logs = self.read_in_order(files, vec![false; files.len()]);
+    pub(super) fn read<'a>(&self, files: &[LogFile<'a>], is_one_group: bool) -> ParsedLogs<'a> {
+        let logs = self.read_in_order(files, vec![false; files.len()], is_one_group);
         if self.system() != System::Logs {
             return logs;
         }
@@ -87,7 +87,7 @@ impl Format {
 
         // Free the first result now, so that both aren't in memory at once.
         drop(logs);
-        let mut logs = self.read_in_order(files, newest_first.clone());
+        let mut logs = self.read_in_order(files, newest_first.clone(), is_one_group);
         for (file, _) in files.iter().zip(newest_first).filter(|(_, is_reversed)| *is_reversed) {
             let name = if file.name.is_empty() { "The file" } else { file.name };
             logs.notes
@@ -97,13 +97,18 @@ impl Format {
     }
 
     /// Reads the files once. `newest_first` says, for each file, whether to read it backward.
-    fn read_in_order<'a>(&self, files: &[LogFile<'a>], newest_first: Vec<bool>) -> ParsedLogs<'a> {
+    fn read_in_order<'a>(
+        &self,
+        files: &[LogFile<'a>],
+        newest_first: Vec<bool>,
+        is_one_group: bool,
+    ) -> ParsedLogs<'a> {
         let mut logs = ParsedLogs::new(newest_first);
         match self {
             Self::Simple => simple::read(files, &mut logs),
             Self::RaftTrace => raft_trace::read(files, &mut logs),
             Self::Hashicorp => hashicorp::read(files, &mut logs),
-            Self::Etcd(table) => by_table::read_etcd(table, files, &mut logs),
+            Self::Etcd(table) => by_table::read_etcd(table, files, is_one_group, &mut logs),
             Self::Course(table) | Self::Table(table) => by_table::read(table, files, &mut logs),
         }
         if self.is_server_log() {
@@ -151,9 +156,20 @@ impl Format {
         matches!(self, Self::Etcd(_) | Self::Hashicorp)
     }
 
-    /// Whether every start of a node is logged, and every line shows the current state. Only then
-    /// is a decreasing term the node's fault.
-    pub(super) const fn logs_every_restart(&self) -> bool {
+    /// Whether every line shows the node's current state, so that the checkers can compare each
+    /// report with the one before it.
+    pub(super) const fn has_exact_states(&self) -> bool {
         matches!(self, Self::Simple | Self::RaftTrace | Self::Etcd(_))
+    }
+
+    /// Whether a node always logs that it has started. A user's program or a tester may not.
+    pub(super) const fn logs_every_restart(&self) -> bool {
+        matches!(self, Self::RaftTrace | Self::Etcd(_))
+    }
+
+    /// How far a logged term can be ahead of the node's own. hashicorp/raft logs the next term
+    /// before its PreVote round, which an excerpt may not show.
+    pub(super) const fn max_term_error(&self) -> u64 {
+        if matches!(self, Self::Hashicorp) { 1 } else { 0 }
     }
 }

@@ -7,7 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::NodeId;
+use kvorum_raft::{NodeId, Term};
+use kvorum_sim::check::{Evidence, Property};
 use kvorum_sim::cluster::Action;
 
 use super::TraceMerger;
@@ -50,6 +51,8 @@ struct NodeState {
     after_gap: bool,
     role: Option<Role>,
     term: u64,
+    /// The last term that the node itself has logged since its last gap.
+    logged_term: u64,
     last_report: Report,
     last_printed: String,
     /// When each symptom was last emitted.
@@ -68,7 +71,7 @@ struct Delivery {
 pub(super) struct EventEmitter<'a> {
     roster: Roster,
     system: System,
-    logs_every_restart: bool,
+    has_exact_states: bool,
     files: &'a [LogFile<'a>],
     interpreter: Interpreter,
     events: Vec<TraceEvent>,
@@ -86,7 +89,7 @@ impl<'a> EventEmitter<'a> {
         Self {
             roster,
             system: merger.format.system(),
-            logs_every_restart: merger.format.logs_every_restart(),
+            has_exact_states: merger.format.has_exact_states(),
             files: merger.files,
             interpreter: Interpreter::new(merger.dialect.clone()),
             events: Vec::new(),
@@ -161,9 +164,14 @@ impl<'a> EventEmitter<'a> {
         match &step.statement.fact {
             Fact::Starts { is_empty } => self.start_node(writer, *is_empty),
             Fact::Stops => self.stop_node(writer, ""),
-            Fact::Gap => self.state_of(writer).after_gap = true,
+            Fact::Gap => {
+                let state = self.state_of(writer);
+                state.after_gap = true;
+                state.logged_term = 0;
+            }
             Fact::State(report) => {
                 self.report_state(writer, report);
+                self.check_logged_term(writer, report);
                 self.infer_leadership(writer, report);
             }
 
@@ -323,13 +331,13 @@ impl<'a> EventEmitter<'a> {
         }
 
         // A lower term than in the last report is a violation, unless `after_gap` excuses it.
-        // That's the case if a restart may have gone unlogged, or if the report is only inferred.
+        // That's the case if the format's states aren't exact, or if the report is only inferred.
         let follows_gap = std::mem::take(&mut self.state_of(name).after_gap);
         let report = Report {
             node: self.roster.number(name),
             vote: report.vote.map(|candidate| self.roster.number(candidate)),
             leader: report.leader.map(|leader| self.roster.number(leader)),
-            after_gap: follows_gap || !self.logs_every_restart || self.roster.is_silent(name),
+            after_gap: follows_gap || !self.has_exact_states || self.roster.is_silent(name),
             ..*report
         };
 
@@ -347,6 +355,20 @@ impl<'a> EventEmitter<'a> {
         }
     }
 
+    /// Reports a term that has decreased, in the formats whose reports the checkers don't compare.
+    fn check_logged_term(&mut self, name: NameId, report: &Report) {
+        let Some(term) = report.term else { return };
+        let previous = std::mem::replace(&mut self.state_of(name).logged_term, term);
+        if self.has_exact_states || term >= previous {
+            return;
+        }
+
+        let node = NodeId(self.roster.number(name));
+        let evidence = Evidence::TermWentBack { node, from: Term(previous), to: Term(term) };
+        let property = Property::Monotonic.name().to_string();
+        self.emit(TraceEventKind::Violated { property, sentence: evidence.to_string() });
+    }
+
     /// Infers leader changes from a `witness`'s report, if the leaders' own logs don't show them.
     fn infer_leadership(&mut self, witness: NameId, report: &Report) {
         if self.system != System::Logs {
@@ -358,7 +380,7 @@ impl<'a> EventEmitter<'a> {
         // A user's program may print the leader of an earlier term, so unless the format is
         // reliable, we believe the witness only if the leader has no lines of its own.
         let Some(leader) = report.leader else { return };
-        if !self.logs_every_restart && !self.roster.is_silent(leader) {
+        if !self.has_exact_states && !self.roster.is_silent(leader) {
             return;
         }
         let is_already_known = self.leaders.contains(&(term, leader));

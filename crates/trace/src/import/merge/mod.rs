@@ -61,19 +61,21 @@ impl MergedTrace {
     }
 }
 
-/// Builds traces from runs. Holds the context that all runs share.
+/// Builds traces from runs. Holds what they need besides a run's statements.
 pub(super) struct TraceMerger<'a> {
     pub(super) format: &'a Format,
     pub(super) files: &'a [LogFile<'a>],
     pub(super) names: &'a [String],
     pub(super) dialect: &'a Dialect,
+    /// Whether the run comes after another test, whose nodes may go on printing their own terms.
+    pub(super) follows_test: bool,
 }
 
 impl TraceMerger<'_> {
     /// Returns a trace for each cluster in a run. A cluster that was restored from a snapshot or
     /// started over with empty disks counts as a new one.
     pub(super) fn merge<'a>(&self, run: Run<'a>, notes: &mut LineNotes<'a>) -> Vec<MergedTrace> {
-        let streams = streams::split_by_node(run.statements, self.format, notes);
+        let streams = streams::split_by_node(run.statements, self, notes);
         // Each cluster is a list of periods, separated by restores from a snapshot.
         let clusters = if self.format.is_server_log() {
             let clusters = clusters::split_by_membership(streams);

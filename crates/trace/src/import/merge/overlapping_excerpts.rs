@@ -15,8 +15,7 @@ use crate::import::line_notes::{LineCorrection, LineNotes};
 use crate::import::statement::{Fact, Statement};
 use crate::import::timestamp::{Precision, SECOND, is_before};
 
-/// Removes overlaps from one node's statements in one file, and puts the excerpts in order. Lines
-/// without a timestamp can count as duplicates only if the format `logs_every_restart`.
+/// Removes overlaps from one node's statements in one file, and puts the excerpts in order.
 pub(super) fn repair<'a>(
     mut stream: Stream<'a>,
     logs_every_restart: bool,
@@ -28,7 +27,7 @@ pub(super) fn repair<'a>(
         return stream;
     }
 
-    let duplicates = duplicate_lines(&stream, logs_every_restart);
+    let duplicates = duplicate_lines(&stream);
     stream.retain(|statement| {
         let is_duplicate = duplicates.contains(&statement.source_line.line);
         if is_duplicate {
@@ -47,7 +46,7 @@ fn terms(statements: &[Statement<'_>]) -> impl DoubleEndedIterator<Item = u64> {
 ///
 /// A node can really write the same line twice within a second, so repeated lines are an overlap
 /// only if one of them also makes the time or the term go back. It ends at the next new line.
-fn duplicate_lines(statements: &[Statement<'_>], logs_every_restart: bool) -> BTreeSet<usize> {
+fn duplicate_lines(statements: &[Statement<'_>]) -> BTreeSet<usize> {
     let mut duplicates = BTreeSet::new();
     let mut seen = BTreeSet::new();
     let mut last_at = None;
@@ -59,9 +58,7 @@ fn duplicate_lines(statements: &[Statement<'_>], logs_every_restart: bool) -> BT
         let Statement { at, source_line, .. } = line[0];
         let term = terms(line).next();
 
-        // Without a timestamp, an unlogged restart could explain a repeated line.
-        let is_repeat =
-            (at.is_some() || logs_every_restart) && !seen.insert((at, source_line.text));
+        let is_repeat = !seen.insert((at, source_line.text));
         let goes_back = at.zip(last_at).is_some_and(|(at, last)| is_before(at, last))
             || term.zip(last_term).is_some_and(|(term, last)| term < last);
         is_in_overlap = is_repeat && (is_in_overlap || goes_back);

@@ -6,11 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use super::overlapping_excerpts;
+use super::{TraceMerger, overlapping_excerpts};
 use crate::draining::draining;
 use crate::format::{Role, System};
-use crate::import::formats::Format;
-use crate::import::line_notes::LineNotes;
+use crate::import::line_notes::{LineCorrection, LineNotes};
 use crate::import::statement::{Fact, NameId, Statement};
 use crate::import::timestamp::{DAY, SECOND};
 
@@ -20,9 +19,10 @@ pub(super) type Stream<'a> = Vec<Statement<'a>>;
 /// Groups a run's statements by node, and repairs each node's stream.
 pub(super) fn split_by_node<'a>(
     statements: Vec<Statement<'a>>,
-    format: &Format,
+    merger: &TraceMerger<'_>,
     notes: &mut LineNotes<'a>,
 ) -> Vec<Stream<'a>> {
+    let format = merger.format;
     let run_start = statements.iter().find_map(|statement| statement.at);
     let mut by_node_and_file: BTreeMap<NameId, BTreeMap<usize, Stream<'a>>> = BTreeMap::new();
     for statement in draining(statements) {
@@ -43,7 +43,7 @@ pub(super) fn split_by_node<'a>(
         let mut stream = join_files(files, notes);
         retract_states_before_starts(&mut stream);
         if !format.logs_every_restart() {
-            stream = mark_unlogged_restarts(stream);
+            stream = mark_unlogged_restarts(stream, merger, notes);
         }
         streams.push(stream);
     }
@@ -103,17 +103,39 @@ fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
     }
 }
 
-/// Inserts a gap wherever the node's term or commit index decreases. In formats that don't log
-/// every start, that's taken as a restart rather than a violation.
-fn mark_unlogged_restarts(stream: Stream<'_>) -> Stream<'_> {
+/// Inserts a gap wherever the node's term or commit index decreases for an innocent reason.
+///
+/// A restart resets the commit index, and the node may log term 0 before it has read its disk. A
+/// line about a vote request may have the request's term, and a late line may come from the
+/// previous test. Nothing else explains a lower term, because the term has to survive a restart.
+fn mark_unlogged_restarts<'a>(
+    stream: Stream<'a>,
+    merger: &TraceMerger<'_>,
+    notes: &mut LineNotes<'a>,
+) -> Stream<'a> {
     let mut last_term = 0;
     let mut last_commit_index = 0;
-    let mut marked = Vec::with_capacity(stream.len());
+    let mut marked: Stream<'a> = Vec::with_capacity(stream.len());
     for statement in draining(stream) {
+        if matches!(statement.fact, Fact::Starts { .. } | Fact::Stops) {
+            last_commit_index = 0;
+        }
+
         if let Fact::State(report) = &statement.fact {
             let term = report.term.unwrap_or(last_term);
             let commit_index = report.commit_index.unwrap_or(last_commit_index);
-            if term < last_term || commit_index < last_commit_index {
+            let is_about_request = marked.last().is_some_and(|previous| {
+                matches!(previous.fact, Fact::Receives { .. })
+                    && previous.source_line.line == statement.source_line.line
+            });
+
+            if term < last_term {
+                let is_within_error = last_term - term <= merger.format.max_term_error();
+                if term == 0 || is_about_request || is_within_error || merger.follows_test {
+                    marked.push(Statement { fact: Fact::Gap, ..statement });
+                }
+            } else if commit_index < last_commit_index {
+                notes.add(LineCorrection::UnloggedRestart, statement.source_line);
                 marked.push(Statement { fact: Fact::Gap, ..statement });
             }
             last_term = term;

@@ -107,5 +107,5 @@ fn an_opened_log_has_import_notes_but_its_exported_trace_does_not() {
 
     expect!["There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad"]
         .assert_eq(&opened.notes()[0]);
-    assert!(Observation::of_file(&opened.text()).expect("a trace").notes().is_empty());
+    assert_eq!(Observation::of_file(&opened.text()).expect("a trace").notes(), opened.notes());
 }

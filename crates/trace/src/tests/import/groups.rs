@@ -94,7 +94,7 @@ fn following_the_note_about_unlabeled_groups_reveals_a_real_violation() {
         "10:00:01.0 1002 became leader at term 2",
     ]);
 
-    expect!["Nothing was checked, because the lines don't name their Raft group, and they conflict (election-safety: n1 and n2 both became leader in term 2). If there's only one group, add `group=1` to the end of every line, and import them again."].assert_eq(import_logs(&[&log]).import.notes.last().expect("a note"));
+    expect!["Nothing was checked, because the lines don't name their Raft group, and they conflict (election-safety: n1 and n2 both became leader in term 2). If there's only one group, use `kvorum import --one-group`, or add `group=1` to the end of every line."].assert_eq(import_logs(&[&log]).import.notes.last().expect("a note"));
 
     let labeled = import_logs(&[map_lines(&log, |line| format!("{line} group=1"))]);
     assert_eq!(labeled.cluster.broken(), ["election-safety"]);

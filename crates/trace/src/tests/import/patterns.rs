@@ -92,6 +92,14 @@ fn a_second_vote_after_losing_saved_state_is_a_violation() {
 }
 
 #[test]
+fn the_term_of_an_outdated_vote_request_is_not_the_nodes_own() {
+    let table = "follower {node} follows in {term}\nrefuses {node} denies {peer} in {term}";
+    let log = "a follows in 5\na denies b in 2\na follows in 6";
+
+    import_with_table(table, &[log]).unwrap().assert_no_violations();
+}
+
+#[test]
 fn leader_completeness_is_checked_if_the_patterns_capture_entry_terms() {
     let table = "appends {node} in {term} to {peer}: prev {prev}/{prev_term}, {count} more, \
         commit {commit}";

@@ -80,12 +80,13 @@ fn a_node_may_repeat_its_vote_but_not_change_it_within_a_term() {
 }
 
 #[test]
-fn a_commit_index_may_decrease_only_after_a_restart() {
-    let before = r#"{"node": 1, "term": 1, "commit": 4}"#;
-    let after = r#"{"node": 1, "commit": 0}"#;
+fn a_restart_explains_a_lower_commit_index_or_term_0_but_no_other_lower_term() {
+    let before = r#"{"node": 1, "term": 5, "commit": 4}"#;
+    let violations_after = |line| violations(&[before, line]);
 
-    assert_eq!(violations(&[before, after]), ["monotonic"]);
-    assert_eq!(violations(&[before, r#"{"node": 1, "state": "started"}"#, after]), NONE);
+    assert_eq!(violations_after(r#"{"node": 1, "commit": 0}"#), NONE);
+    assert_eq!(violations_after(r#"{"node": 1, "term": 0, "commit": 0}"#), NONE);
+    assert_eq!(violations_after(r#"{"node": 1, "term": 2, "commit": 0}"#), ["monotonic"]);
 }
 
 #[test]
