@@ -78,28 +78,13 @@ fn recorded_regressions_violate_no_property() {
 
 #[test]
 fn a_node_whose_disk_failed_during_a_pause_is_restarted_after_the_repair() {
-    let faults = FaultKind::ALL.to_vec();
-    let search = Search { faults, wanted: Some(Property::ElectionSafety), ..Search::default() };
-    for seed in [14203, 36979].into_iter().chain(0..3000) {
-        let search = if seed < 3000 {
-            Search {
-                faults: vec![FaultKind::Disk, FaultKind::Pause, FaultKind::Fsync, FaultKind::Cpu],
-                ..search.clone()
-            }
-        } else {
-            search.clone()
-        };
-        if false {
-            continue;
-        } //TMP
-        let (report, recording) = search.record(seed);
+    let search = Search { wanted: Some(Property::ElectionSafety), ..Search::default() };
 
-        let [.., repair, last] = &recording.actions[..] else { panic!("too few actions") };
-        if matches!(last.action, Action::Restart(_)) && last.when.at > repair.when.at {
-            panic!("SEED {seed}")
-        } //TMP
-        assert_eq!(report.finding, None);
-    } //TMP
+    let (report, recording) = search.record(14203);
+
+    let [.., repair, last] = &recording.actions[..] else { panic!("too few actions") };
+    assert!(matches!(last.action, Action::Restart(_)) && last.when.at > repair.when.at, "{last:?}");
+    assert_eq!(report.finding, None);
 }
 
 /// A follower with a slow disk is always a snapshot behind, and the network duplicates its

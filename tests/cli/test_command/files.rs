@@ -1,7 +1,5 @@
 //! The files that `kvorum test` writes: the JUnit report, and the saved run for `kvorum open`.
 
-use std::process::Command;
-
 use kvorum_playground::ViewSource;
 use kvorum_trace::Observation;
 use roxmltree::{Document, Node};
@@ -57,14 +55,21 @@ fn a_test_that_cannot_run_replaces_the_previous_junit_report() {
     let output = command.env("KVORUM_STEP_SECONDS", "1").output().expect("it starts");
     assert_contains_all(&super::assert_status(output, 2).1, &["took more than 1 s"]);
     assert_contains_all(&junit_error(), &["took more than 1 s"]);
+}
 
-    // A test that gets killed leaves a placeholder error. Its node is the one that kills it.
-    folder.add_executable("kills", "#!/bin/sh\nkill -9 $(cat pid)");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", r#"echo $$ > pid; exec "$0" test ./kills --junit result.xml"#]);
+#[test]
+#[cfg(unix)]
+fn a_test_that_gets_killed_leaves_an_error_in_the_junit_report() {
+    let folder = Folder::with_files(&[("result.xml", "<testsuites/>")]);
+
+    // The shell notes the process ID that `kvorum` takes over, and the node kills that process.
+    folder.add_executable("node", "#!/bin/sh\nkill -9 $(cat pid)");
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", r#"echo $$ > pid; exec "$0" test ./node --junit result.xml"#]);
     shell.arg(folder.command("test").get_program()).current_dir(folder.0.path());
+
     assert_eq!(shell.output().expect("it starts").status.code(), None);
-    assert_eq!(junit_error(), "The test didn't finish.");
+    assert_contains_all(&folder.read("result.xml"), &["<error message=\"The test didn"]);
 }
 
 /// Runs `kvorum open` on a file, and returns the link that it redirects the browser to.

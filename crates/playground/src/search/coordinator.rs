@@ -261,9 +261,9 @@ mod tests {
         Search { max_nodes: 5, ..Search::for_rule(rule) }
     }
 
-    /// The reports of a worker for the run of seed 1, which breaks without this rule.
+    /// The reports of a worker for the run of seed 2, which breaks without this rule.
     fn counterexample_reports() -> Vec<String> {
-        let shard = Shard { search: search(Rule::StepDown), first: 1, stride: 2, end: 9 };
+        let shard = Shard { search: search(Rule::StepDown), first: 2, stride: 2, end: 9 };
         let mut reports = Vec::new();
         shard.run(&mut |report| reports.push(report.to_string()));
         reports
@@ -306,7 +306,7 @@ mod tests {
                 "{text}"
             );
         }
-        assert!(matches!(coordinator.status().phase, SearchPhase::Shrinking(1, Some(_))));
+        assert!(matches!(coordinator.status().phase, SearchPhase::Shrinking(2, Some(_))));
         let at_work = workers.iter().filter(|worker_id| coordinator.is_at_work(**worker_id));
         assert_eq!(at_work.collect::<Vec<_>>(), [&workers[1]]);
 
@@ -319,7 +319,7 @@ mod tests {
         // The two workers did 4 runs and 1 run. Searching lasted from 1 s to 3 s, and shrinking
         // from then until 7.5 s.
         let status = coordinator.status();
-        assert!(matches!(&status.phase, SearchPhase::Found(find) if find.seed == 1), "{status:?}");
+        assert!(matches!(&status.phase, SearchPhase::Found(find) if find.seed == 2), "{status:?}");
         assert_eq!((status.runs, status.searched, status.shrunk), (5, ms(2_000), ms(4_500)));
         assert!(!coordinator.is_at_work(workers[1]) && !coordinator.status().is_busy());
     }
@@ -334,7 +334,7 @@ mod tests {
             coordinator.hear(workers[1], text, ms(2_000));
         }
         let shrinking = coordinator.status().clone();
-        assert!(matches!(shrinking.phase, SearchPhase::Shrinking(1, _)), "{shrinking:?}");
+        assert!(matches!(shrinking.phase, SearchPhase::Shrinking(2, _)), "{shrinking:?}");
 
         // These reports were sent before the worker was terminated.
         for text in ["ran 7 100", "found 2", "smaller 3 1 9", "over", "nonsense"] {
@@ -378,11 +378,11 @@ mod tests {
         let same = search(Rule::StepDown);
         assert_eq!(coordinator.first_seed(&same, 0), 0, "nothing was found yet");
 
-        // Seed 1 yields a counterexample, so the same search resumes at seed 2.
+        // Seed 2 yields a counterexample, so the same search resumes at seed 3.
         for text in counterexample_reports() {
             coordinator.hear(workers[1], &text, ms(2_000));
         }
-        assert_eq!(coordinator.first_seed(&same, 0), 2);
+        assert_eq!(coordinator.first_seed(&same, 0), 3);
         assert_eq!(coordinator.first_seed(&same, 40), 40, "a later seed is respected");
 
         // A search for another rule or cluster size starts over.

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
 mod handling;
+mod misread_lab;
 mod rerun;
 mod search;
 mod views;
