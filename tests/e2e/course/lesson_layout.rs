@@ -6,6 +6,7 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 const SMALL_LAPTOP: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
+const PHONE_IN_LANDSCAPE: Window = Window { width: 844, height: 390, ..Window::PHONE };
 
 /// A question with three answers, which is asked while RequestVote messages are in flight.
 const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000&mode=watch";
@@ -125,6 +126,35 @@ async fn a_long_question_fits_a_short_phone_in_study_mode() -> Outcome {
         Ok(wait_until_guide_fits(page).await?)
     };
     Window::SHORT_PHONE.open("?lesson=lost-response&step=10&mode=study", scenario).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_phone_in_landscape_shows_a_question_beside_the_cluster_in_study_mode() -> Outcome {
+    let scenario = async |page: &Page| {
+        page.find("group", "Answers").await?;
+
+        let cluster = page.bounds_of("main", "Cluster view").await?;
+        let guide = page.bounds_of("region", "Guide").await?;
+        assert!(guide.x >= cluster.x + cluster.width, "{guide:?}, {cluster:?}");
+        assert!(guide.y + guide.height <= 391.0, "{guide:?}");
+        Ok(wait_until_guide_fits(page).await?)
+    };
+    PHONE_IN_LANDSCAPE.open("?lesson=split-vote&step=3&speed=2000&mode=study", scenario).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_question_with_a_callout_keeps_its_text_size_if_it_fits() -> Outcome {
+    const TEXT_SIZE: &str =
+        "return getComputedStyle(document.querySelector('.guide-text')).fontSize";
+
+    let scenario = async |page: &Page| {
+        page.wait_for_text_in("region", "Guide", "lastLogIndex").await?;
+        assert_eq!(page.run_js(TEXT_SIZE).await?, json!("16px"));
+        Ok(())
+    };
+    PHONE_IN_LANDSCAPE.open(QUESTION, scenario).await
 }
 
 #[tokio::test]

@@ -1,5 +1,5 @@
-// Plays step `number` of the open lesson to its end, and moves on to the next one. Returns a sentence for each part of the step's
-// `subject` that a class couldn't see, either while its question was open or at its end.
+// Plays step `number` of the open lesson or demonstration to its end, and moves on to the next one. Returns a sentence for each part
+// of the step's `subject` that a reader couldn't see, either while its question was open or at its end.
 async (number, subject) => {
     const problems = new Set();
     const find = selector => document.querySelector(selector);
@@ -7,9 +7,11 @@ async (number, subject) => {
     const isShown = element => element?.checkVisibility({ visibilityProperty: true });
     const textOf = element => element.innerText.trim().replace(/\s+/g, ' ');
 
+    const isPhone = innerWidth < 600;
+
     // The summary comes after every step.
     const position = () => ({
-        step: Number(find('.guide-step')?.textContent.match(/Step (\d+) of/)?.[1] ?? Infinity),
+        step: Number(find('.guide-step')?.textContent.match(/(\d+) of/)?.[1] ?? Infinity),
         state: find('.guide')?.dataset.state,
     });
 
@@ -17,7 +19,7 @@ async (number, subject) => {
     const settle = async () => {
         const layout = () => JSON.stringify([
             position(),
-            findAll('.card, .guide, .log-panel, .log-panel th, .log-list li').map(it => it.getBoundingClientRect()),
+            findAll('.card, .guide, .log-panel, .log-panel th, .log-list li, .cited-rows').map(it => it.getBoundingClientRect()),
         ]);
         let previous;
         for (let stillFrames = 0; stillFrames < 2;) {
@@ -63,9 +65,9 @@ async (number, subject) => {
     };
 
     // Many of these ignore the pointer, so `elementFromPoint` wouldn't find them.
-    const COVERS = '.card, .client, .card-badges > *, .message-callout, .timer-callout, .notice, .log-panel th:first-child';
+    const COVERS = '.card, .client, .client-card, .card-badges > *, .message-callout, .timer-callout, .notice, .log-panel th:first-child';
     const coverOf = box => findAll(COVERS).find(it => isShown(it) && textOf(it) && !it.contains(box.owner)
-        && !(it.matches('.card, .client') && box.owner.closest('.card-badges, .message-callout'))
+        && !(it.matches('.card, .client, .client-card') && box.owner.closest('.card-badges, .message-callout, .client-outdated'))
         && overlaps(it.getBoundingClientRect(), box));
 
     const checkReadable = (name, element) => {
@@ -78,16 +80,82 @@ async (number, subject) => {
         }
     };
 
-    // Like the app, this ignores the entries that no node has yet.
+    // Unlike `checkReadable`, this doesn't excuse a text that's only there for screen readers.
+    const checkSpelledOut = (name, element) => {
+        if (isShown(element) && textBoxes(element).length === 0) problems.add(`${name} isn't shown`);
+        else checkReadable(name, element);
+    };
+
+    // A node shows the keys in the step's text with their values, and a lock with its padlock.
+    const checkKeys = () => {
+        const quoted = findAll('.guide-text code').map(it => textOf(it).split(' ')[0]);
+        const isLockHeld = findAll('.client-belief:not([data-outdated])').some(it => textOf(it).includes('I hold'));
+        for (const card of findAll('.card[id][data-status=running]')) {
+            const owner = `on n${card.dataset.node}`;
+            for (const key of subject.keys.filter(key => quoted.includes(key))) {
+                checkSpelledOut(`the key ${key} ${owner}`, card.querySelector(`.pair-key[title="${key}"]`));
+            }
+            if (find('.client-card')) checkReadable(`the keys ${owner}`, card.querySelector('.card-body'));
+            if (isLockHeld && card.dataset.role === 'leader') {
+                checkReadable(`the padlock ${owner}`, card.querySelector('.pairs .icon'));
+                checkReadable(`the lock's lifetime ${owner}`, card.querySelector('.lifetime'));
+            }
+        }
+    };
+
+    // A long request may end in an ellipsis, because the log has all of it.
+    const checkClient = name => {
+        const card = find(`[data-client-card="${name}"]`);
+        if (!isShown(card)) return problems.add(`${name} has no card`);
+        if (!subject.isDemonstration && !card.matches('[data-named]')) problems.add(`the card of ${name} isn't highlighted`);
+
+        for (const part of card.querySelectorAll('.client-name, .client-belief, [data-tone], .client-outdated')) {
+            checkReadable(`the card of ${name}`, part);
+        }
+        const request = card.querySelector('.client-activity > :first-child:not(:empty)');
+        if (request && (textBoxes(request).length === 0 || request.clientWidth < Math.min(request.scrollWidth, 80))) {
+            problems.add(`the request of ${name} isn't shown`);
+        }
+    };
+
+    // Like the app, these ignore the entries that no node has yet.
+    const upTo = lastIndex => subject.entries.filter(index => index <= lastIndex);
+    const citedRows = () => findAll('.log-list [data-subject], .cited-rows li').filter(isShown);
+    const checkListedEntries = () => {
+        const covers = index => row => {
+            const [first, last = first] = textOf(row.querySelector('.log-index')).split('–').map(Number);
+            return first <= index && index <= last;
+        };
+        // Before a question is answered, its entries may still be to come.
+        const lastListed = Math.max(0, ...findAll('.log-index').map(it => textOf(it).split('–').at(-1)));
+        for (const index of upTo(position().state === 'asking' ? lastListed : Infinity)) {
+            checkReadable(`entry ${index}`, citedRows().find(covers(index)));
+        }
+    };
+
+    // A card has room for four entries, so those are enough when a step is about a longer log.
+    const checkEntriesOnCards = () => {
+        for (const { first, last, node } of subject.ranges) {
+            const logs = findAll(node ? `#card-${node} .blocks` : '.card .blocks');
+            if (logs.length === 0) problems.add("the cards don't show their logs");
+
+            const end = Math.min(last, Math.max(...logs.map(log => log.ariaLabel.match(/: (\d+)/)[1])));
+            for (let index = Math.max(first, end - 3); index <= end; index++) {
+                const blocks = logs.map(log => log.querySelector(`[data-discussed][data-entry="${index}"]`));
+                checkReadable(`entry ${index}`, blocks.find(Boolean));
+            }
+        }
+    };
+
     const checkEntries = () => {
         // While there are clients, a list takes the table's place.
-        if (isShown(find('.log-list'))) {
-            return findAll('.log-list [data-subject]').forEach(row => checkReadable(`the row “${textOf(row)}”`, row));
-        }
-        if (!isShown(find('.log-panel table'))) return problems.add("the log table isn't shown");
+        const hasTable = isShown(find('.log-panel table'));
+        if (find('.client-card') && !hasTable) return checkListedEntries();
+        if (isPhone) return checkEntriesOnCards();
+        if (!hasTable) return problems.add("the log table isn't shown");
 
         const lastIndex = Math.max(0, ...findAll('.log-panel .block').map(it => it.dataset.entry));
-        for (const index of subject.entries.filter(index => index <= lastIndex)) {
+        for (const index of upTo(lastIndex)) {
             checkReadable(`the heading of entry ${index}`, find(`.log-panel th[data-entry="${index}"]`));
         }
 
@@ -109,11 +177,15 @@ async (number, subject) => {
             checkReadable(`the card of n${card.dataset.node}`, card);
         }
         if (subject.client) checkReadable('the client', find('.client[data-named]') ?? find('.client'));
-        for (const name of subject.clients) {
-            if (!isShown(find(`[data-client-card="${name}"][data-named]`))) problems.add(`the card of ${name} isn't highlighted`);
-        }
+        subject.clients.forEach(checkClient);
+        checkKeys();
         if (subject.entries.length > 0) checkEntries();
-        if (subject.progress) {
+        // A demonstration's indexes depend on when it began.
+        if (subject.citesEntry) checkReadable('the entry', citedRows()[0]);
+        if (subject.progress && isPhone) {
+            const notes = findAll('.card-notes span').filter(it => textOf(it).startsWith('next'));
+            for (const note of [notes[0], ...notes]) checkReadable('the progress', note);
+        } else if (subject.progress) {
             checkReadable('nextIndex', find('.log-panel .matrix-progress'));
             findAll('.log-panel .matrix-progress').forEach(it => checkReadable('the progress', it));
         }
@@ -137,7 +209,8 @@ async (number, subject) => {
         const isAtRest = step === number && state !== 'waiting';
         if (isAtRest) checkSubject();
         isEndChecked = isAtRest && state !== 'asking';
-        find(state === 'asking' ? '.answer' : '#guide-next')?.click();
+        // One click too many would end a demonstration for good, so its steps play out.
+        if (isAtRest || !subject.isDemonstration) find(state === 'asking' ? '.answer' : '#guide-next')?.click();
     }
     return [...problems, `the lesson is stuck at “${textOf(find('.guide'))}”`];
 }

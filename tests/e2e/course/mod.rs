@@ -15,3 +15,4 @@ mod protocols;
 mod quiz;
 mod teacher_tools;
 mod walkthroughs;
+mod worksheets;

@@ -85,3 +85,24 @@ async fn measure(page: &Page, scale: f64) -> WebDriverResult<Vec<Area>> {
     }
     Ok(areas)
 }
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn the_playback_controls_stay_in_the_window_with_a_font_of_24_pixels() -> Outcome {
+    const IS_IN_WINDOW: &str = "() => document.querySelector('.transport').getBoundingClientRect().bottom <= innerHeight + 1";
+
+    let scenario = async |page: &Page| {
+        for query in ["?seed=42&paused&mode=watch", "?seed=42&mode=study", "?lesson=locks"] {
+            page.open_app(query).await?;
+            for size in [(1280, 720), (1366, 768), (1366, 650)] {
+                resize_and_wait_for_layout(page, size).await?;
+                let wanted = format!("the playback controls for {query} at {size:?}");
+                page.wait_for_js(&wanted, IS_IN_WINDOW, &[]).await?;
+            }
+        }
+        Ok(())
+    };
+    Window { font_settings: "defaultFontSize=24", ..Window::FRESH_BROWSER }
+        .with_site(scenario)
+        .await
+}

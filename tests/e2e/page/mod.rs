@@ -12,6 +12,7 @@ mod idle;
 mod keyboard;
 mod log_table;
 mod modes;
+mod phone;
 mod settings;
 mod translation;
 mod views;
