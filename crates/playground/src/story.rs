@@ -29,7 +29,7 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(8);
 /// than a client's pause between two requests.
 const SETTLING_TIMEOUT: Duration = Duration::from_millis(70);
 
-/// The node that's drawn nearest to the clients.
+/// The node that's drawn in the middle, where every client has a free path to it.
 const PREFERRED_LEADER: NodeId = NodeId(1);
 
 const OFF_SCRIPT: &str = "The run has left the script, so this step no longer describes it. You \
