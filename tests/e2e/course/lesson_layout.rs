@@ -159,7 +159,7 @@ async fn a_question_with_a_callout_keeps_its_text_size_if_it_fits() -> Outcome {
 
 #[tokio::test]
 #[ignore = "thorough"]
-async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
+async fn escape_closes_a_sheet_and_stays_in_the_lesson() -> Outcome {
     const IS_IN_SHEET: &str = "() => document.activeElement.closest('#sheet-log') !== null";
 
     let scenario = async |page: &Page| {
@@ -178,15 +178,16 @@ async fn escape_closes_a_sheet_before_it_leaves_the_lesson() -> Outcome {
         page.find("button", "Show details").await?;
         page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
-        page.press_keys(Key::Escape + "").await?;
-        Ok(page.wait_until_gone("region", "Guide").await?)
+        page.press_keys(Key::Escape + Key::PageUp).await?;
+        page.wait_for_text_in("region", "Guide", "Step 1 of").await?;
+        Ok(())
     };
     Window::SHORT_PHONE.open("?lesson=split-vote&step=2&mode=study", scenario).await
 }
 
 #[tokio::test]
 #[ignore = "thorough"]
-async fn escape_leaves_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcome {
+async fn escape_stays_in_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcome {
     const IS_PLAY_MODE: &str = "() => document.querySelector('.page').dataset.mode === 'play'";
 
     let scenario = async |page: &Page| {
@@ -195,8 +196,9 @@ async fn escape_leaves_the_lesson_once_the_mode_has_hidden_the_sheet() -> Outcom
         page.press_keys("qq").await?;
         page.wait_for_js("the mode without details", IS_PLAY_MODE, &[]).await?;
 
-        page.press_keys(Key::Escape + "").await?;
-        Ok(page.wait_until_gone("region", "Guide").await?)
+        page.press_keys(Key::Escape + Key::PageUp).await?;
+        page.wait_for_text_in("region", "Guide", "Step 1 of").await?;
+        Ok(())
     };
     Window::SHORT_PHONE.open("?lesson=split-vote&step=2&mode=study", scenario).await
 }
