@@ -18,7 +18,7 @@ const MAX_LINGER_TIME: Duration = Duration::from_secs(30);
 const LINGER_BUFFER_BYTES: usize = 16_384;
 
 /// Roughly how much of a response each layer below HTTP may hold for a client that isn't reading.
-#[cfg(feature = "https")]
+#[cfg(any(target_os = "linux", feature = "https"))]
 pub(super) const MAX_UNSENT_BYTES: usize = 16_384;
 
 pub(crate) struct Socket {
@@ -36,6 +36,10 @@ pub(crate) struct Socket {
 
 impl Socket {
     pub(super) fn new(stream: TcpStream, permit: Permit, write_timeout: Duration) -> Self {
+        // Otherwise the kernel would buffer megabytes for each client that reads slowly.
+        #[cfg(target_os = "linux")]
+        let _ = socket2::SockRef::from(&stream).set_tcp_notsent_lowat(MAX_UNSENT_BYTES as u32);
+
         let read_limit = ReadLimit::unlimited();
         Self { stream, read_limit, write_timeout, write_timer: None, _permit: permit }
     }
