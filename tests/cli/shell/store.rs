@@ -3,6 +3,7 @@
 use std::fs;
 
 use expect_test::expect;
+use test_server::Client;
 
 use super::{APP, DUMP, start_store};
 use crate::folder::{Folder, assert_contains_all};
@@ -110,4 +111,90 @@ fn load_reads_the_utf_16_that_windows_powershell_writes() {
 
     folder.stdout("dump store -o backup", 0);
     assert_eq!(folder.read("backup"), DUMP);
+}
+
+/// Returns the revision of the first key in a store.
+fn revision_at(address: &str) -> u64 {
+    let listing =
+        Client::from_url(&format!("http://{address}")).fetch_json("GET /keys?values=true");
+    listing["entries"][0]["revision"].as_u64().unwrap()
+}
+
+#[test]
+fn each_load_of_a_dump_gives_out_higher_revisions_than_the_last() {
+    let mut revisions = Vec::new();
+    for is_served in [true, false, true] {
+        let folder = Folder::with_files(&[("backup", DUMP)]);
+        if !is_served {
+            folder.stdout("load store backup", 0);
+        }
+        let (_server, address) = start_store(&folder);
+        if is_served {
+            folder.stdout(&format!("load {address} backup"), 0);
+        }
+
+        assert_eq!(folder.stdout("dump store -o copy", 0), "");
+        assert_eq!(folder.read("copy"), DUMP);
+        revisions.push(revision_at(&address));
+    }
+
+    assert!(revisions.is_sorted_by(|a, b| a < b) && revisions[2] < 1 << 53, "{revisions:?}");
+}
+
+#[test]
+fn load_rejects_a_folder_that_has_a_store_and_a_missing_target() {
+    let folder = Folder::with_files(&[("first", DUMP), ("second", &dump_line(1, "a"))]);
+    folder.stdout("load store first", 0);
+
+    assert_contains_all(&folder.stdout_and_stderr("load store second", 2).1, &["already holds"]);
+    assert_contains_all(&folder.stdout_and_stderr("load second", 2).1, &["second is a file"]);
+    assert_eq!(folder.stdout("dump store", 0).lines().count(), 1);
+}
+
+#[test]
+fn a_nightly_dump_keeps_the_one_before_and_never_replaces_another_stores() {
+    let (folder, _) = folder_with_backup();
+    let first = folder.read("backup");
+    let (_server, address) = start_store(&folder);
+    Client::from_url(&format!("http://{address}")).fetch_ok("POST /set?key=new&value=1", "");
+
+    folder.stdout("dump ./store/run.journal -o backup", 0);
+    let second = folder.read("backup");
+    assert!(second.contains("new") && folder.read("backup.previous") == first);
+
+    folder.stdout("load other second", 0);
+    let (_, error) = folder.stdout_and_stderr("dump other -o backup", 2);
+    assert_contains_all(&error, &["backup of another store", "--overwrite"]);
+    assert_eq!([folder.read("backup"), folder.read("backup.previous")], [second, first]);
+
+    folder.stdout("dump other -o backup --overwrite", 0);
+    assert_eq!(folder.read("backup"), dump_line(1, "last"));
+}
+
+#[test]
+fn a_dump_from_an_unknown_store_is_kept_for_good() {
+    let (folder, _) = folder_with_backup();
+    fs::write(folder.0.path().join("backup"), dump_line(7, "mine")).unwrap();
+
+    folder.stdout("dump store -o backup", 0);
+
+    assert_eq!(folder.read("backup.old"), dump_line(7, "mine"));
+}
+
+#[cfg(unix)]
+#[test]
+fn other_users_cannot_read_a_dump() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let (folder, _) = folder_with_backup();
+    let mode_of = |name| fs::metadata(folder.0.path().join(name)).unwrap().permissions().mode();
+    assert_eq!(mode_of("backup") & 0o777, 0o600);
+
+    // A file that the user has shared with only a group stays that way.
+    for (before, after) in [(0o644, 0o600), (0o640, 0o640)] {
+        let permissions = fs::Permissions::from_mode(before);
+        fs::set_permissions(folder.0.path().join("backup"), permissions).unwrap();
+        folder.stdout("dump store -o backup", 0);
+        assert_eq!(mode_of("backup") & 0o777, after);
+    }
 }

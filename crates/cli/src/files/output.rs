@@ -34,6 +34,15 @@ pub(crate) enum OutputOption {
     Output,
 }
 
+/// Who may read a file once it's written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Readers {
+    /// A new file follows the umask, and an existing one keeps its mode.
+    AsUsual,
+    /// Only the owner may, unless the user has already limited the file, such as to a group.
+    NotEveryone,
+}
+
 impl OutputOption {
     /// Checks that `file` can be written without destroying anything. It can't be one of the
     /// command's `inputs` or part of a store, and `--save` and `--junit` only replace their own
@@ -64,7 +73,7 @@ impl OutputOption {
         })?;
 
         // Create a temporary file and delete it again, to find out whether writing will work.
-        create_temp_file(&target).map(drop).map_err(write_error)
+        create_temp_file(&target, Readers::AsUsual).map(drop).map_err(write_error)
     }
 
     /// Passes the beginning of a nonempty file to `inspect`, which can return a reason to keep it.
@@ -123,7 +132,14 @@ impl OutputOption {
         }
 
         let write_to = |mut file: &File| file.write_all(text.as_bytes());
-        replace_file(file, write_to).map_err(|error| self.write_error(file, &error))
+        replace_file(file, Readers::AsUsual, write_to)
+            .map_err(|error| self.write_error(file, &error))
+    }
+
+    /// Like [`Self::write`], but keeps the file from other users, whatever the umask is.
+    pub(crate) fn write_private(self, file: &Path, bytes: &[u8]) -> Result<()> {
+        replace_file(file, Readers::NotEveryone, |mut file| file.write_all(bytes))
+            .map_err(|error| self.write_error(file, &error))
     }
 
     pub(crate) fn write_error(self, file: &Path, error: &io::Error) -> Error {
@@ -206,18 +222,25 @@ pub(crate) fn inputs_of_command(command: &str) -> Vec<PathBuf> {
 
 /// Replaces `file` atomically, by writing a temporary file and renaming it. Where that's
 /// impossible, it writes the file in place.
-fn replace_file(file: &Path, write_to: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+fn replace_file(
+    file: &Path,
+    readers: Readers,
+    write_to: impl FnOnce(&File) -> io::Result<()>,
+) -> io::Result<()> {
     let Some(target) = resolve_regular_file(file)? else {
         return write_to(&File::create(file)?);
     };
-    let Some(temp_file) = create_temp_file(&target)? else {
-        return write_to(&File::create(file)?);
+    let Some(temp_file) = create_temp_file(&target, readers)? else {
+        let file = File::create(file)?;
+        // Only the file's owner may change its mode.
+        let _ = file.set_permissions(permissions_after(&file.metadata()?, readers));
+        return write_to(&file);
     };
 
     let old_metadata = fs::metadata(&target).ok();
     if let Some(old_metadata) = &old_metadata {
         // Ignore errors, because some file systems don't support permissions.
-        let _ = temp_file.as_file().set_permissions(old_metadata.permissions());
+        let _ = temp_file.as_file().set_permissions(permissions_after(old_metadata, readers));
     }
 
     write_to(temp_file.as_file())?;
@@ -233,12 +256,25 @@ fn replace_file(file: &Path, write_to: impl FnOnce(&File) -> io::Result<()>) -> 
     Ok(())
 }
 
+/// The permissions for a file that replaces the one described by `old`.
+fn permissions_after(old: &fs::Metadata, readers: Readers) -> fs::Permissions {
+    match readers {
+        Readers::AsUsual => old.permissions(),
+        Readers::NotEveryone => platform::hide_from_everyone(old.permissions()),
+    }
+}
+
 /// Like [`Path::canonicalize`], but only the file's folder has to exist. Returns `None` for
 /// anything that can't be a regular file.
 fn canonical_path(file: &Path) -> Option<PathBuf> {
     let target = resolve_regular_file(file).ok()??;
     let folder = target.parent()?.canonicalize().ok()?;
     Some(folder.join(target.file_name()?))
+}
+
+/// Whether `file` is a regular file, rather than a device or a name such as `/dev/stdout`.
+pub(crate) fn is_regular_file(file: &Path) -> bool {
+    resolve_regular_file(file).is_ok_and(|target| target.is_some_and(|target| target.exists()))
 }
 
 /// Follows symbolic links to the regular file that `file` refers to, which doesn't have to exist
@@ -277,7 +313,7 @@ fn resolve_regular_file(file: &Path) -> io::Result<Option<PathBuf>> {
 
 /// Creates a temporary file next to `target`, so that it can be renamed over it. Returns `None` if
 /// `target` is writable but its folder isn't.
-fn create_temp_file(target: &Path) -> io::Result<Option<NamedTempFile>> {
+fn create_temp_file(target: &Path, readers: Readers) -> io::Result<Option<NamedTempFile>> {
     let target_exists = target.exists();
     if target_exists {
         // Fail if the file is read-only, because a rename would replace it anyway.
@@ -285,8 +321,13 @@ fn create_temp_file(target: &Path) -> io::Result<Option<NamedTempFile>> {
     }
 
     let folder = target.parent().unwrap_or(target);
-    let temp_file =
-        tempfile::Builder::new().prefix(".kvorum-").make_in(folder, |path| File::create_new(path));
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(".kvorum-");
+    let temp_file = match readers {
+        Readers::AsUsual => builder.make_in(folder, |path| File::create_new(path)),
+        // By default, only the owner can open a temporary file.
+        Readers::NotEveryone => builder.tempfile_in(folder),
+    };
     let is_folder_read_only = matches!(
         temp_file.as_ref().map_err(io::Error::kind),
         Err(ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem)

@@ -53,23 +53,48 @@ impl OutputArgs {
         is_superseded: impl FnOnce(&str, &str) -> bool,
         command: impl FnOnce() -> CommandResult,
     ) -> CommandResult {
+        self.redirect_to(command, |file, text| {
+            self.check_may_replace(file, text, is_superseded)?;
+            OutputOption::Output.write(file, [text])
+        })
+    }
+
+    /// Like [`Self::redirect`], but leaves it to `save` to put the output in the file.
+    pub(crate) fn redirect_to(
+        &self,
+        command: impl FnOnce() -> CommandResult,
+        save: impl FnOnce(&Path, &str) -> anyhow::Result<()>,
+    ) -> CommandResult {
         let Some(file) = self.file() else { return command() };
         OutputOption::Output.check(file, possible_inputs())?;
 
         let (result, text) = output::capture(command);
         let status = result?;
-
-        if !self.overwrite && !files::has_contents(file, &text) {
-            OutputOption::Output.check_contents(file, |old_text| {
-                ensure!(
-                    is_superseded(old_text, &text),
-                    "it may be your only copy, and you didn't add --overwrite"
-                );
-                Ok(())
-            })?;
-        }
-        OutputOption::Output.write(file, [text])?;
+        save(file, &text)?;
         Ok(status)
+    }
+
+    pub(crate) fn may_overwrite(&self) -> bool {
+        self.overwrite
+    }
+
+    /// Fails if writing `text` would lose what's in `file`, as for [`Self::redirect_replacing`].
+    pub(crate) fn check_may_replace(
+        &self,
+        file: &Path,
+        text: &str,
+        is_superseded: impl FnOnce(&str, &str) -> bool,
+    ) -> anyhow::Result<()> {
+        if self.overwrite || files::has_contents(file, text) {
+            return Ok(());
+        }
+        OutputOption::Output.check_contents(file, |old_text| {
+            ensure!(
+                is_superseded(old_text, text),
+                "it may be your only copy, and you didn't add --overwrite"
+            );
+            Ok(())
+        })
     }
 }
 

@@ -31,8 +31,8 @@ mod tests;
 mod writer;
 
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use files::FileStamp;
 use journal::{Journal, JournalError};
@@ -135,6 +135,32 @@ impl DataFolder {
             class_json,
             class_save_failed: false,
         })
+    }
+
+    /// Gives a folder that has no store the one that `fill` writes. That happens in a temporary
+    /// folder, so an interruption never leaves a store with only some of its keys.
+    pub(crate) fn create_with(
+        path: &Path,
+        fill: impl FnOnce(Self) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let locked = Self::open(path)?;
+        anyhow::ensure!(
+            locked.run().is_none(),
+            "{} already holds a store. Choose a new folder, or use the URL of the store's server.",
+            path.display()
+        );
+
+        // An interrupted attempt may have left this folder behind.
+        let temporary = path.join(JOURNAL).with_added_extension("loading");
+        let _ = fs::remove_dir_all(&temporary);
+        let result = fill(Self::open(&temporary)?).and_then(|()| {
+            let journal = path.join(JOURNAL);
+            fs::rename(temporary.join(JOURNAL), &journal)
+                .and_then(|()| files::sync_parent(&journal))
+                .map_err(|error| DataError::Unwritable(journal, error).into())
+        });
+        let _ = fs::remove_dir_all(&temporary);
+        result
     }
 
     /// Reads the run that's stored in a folder, if there is one. This doesn't lock or change

@@ -97,15 +97,40 @@ impl StoreClient {
         Ok(Self { http, address, token: args.token.read()? })
     }
 
+    pub(super) fn address(&self) -> &str {
+        &self.address
+    }
+
     /// Sends a request and returns the response's body. Anything but a successful response from a
     /// store becomes an error that's ready to show to the user.
     pub(super) async fn send(&self, method: Method, path: &str, body: String) -> Result<Bytes> {
+        self.to_body(path, self.fetch_in_time(method, path, body).await?)
+    }
+
+    /// Like [`Self::send`], but also succeeds if this kind of store doesn't have `path`.
+    pub(super) async fn post_if_supported(&self, path: &str) -> Result<()> {
+        let response = self.fetch_in_time(Method::POST, path, String::new()).await?;
+        if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::NOT_IMPLEMENTED) {
+            return Ok(());
+        }
+        self.to_body(path, response).map(drop)
+    }
+
+    async fn fetch_in_time(
+        &self,
+        method: Method,
+        path: &str,
+        body: String,
+    ) -> Result<Response<Bytes>> {
         let address = &self.address;
-        let response = match timeout(TIMEOUT, self.fetch(method, path, body)).await {
-            Ok(Ok(response)) => response,
-            Ok(Err(error)) => bail!(explain_failure(address, &error)),
+        match timeout(TIMEOUT, self.fetch(method, path, body)).await {
+            Ok(result) => result.map_err(|error| anyhow!(explain_failure(address, &error))),
             Err(_) => bail!("{address} didn't respond within {} seconds.", TIMEOUT.as_secs()),
-        };
+        }
+    }
+
+    fn to_body(&self, path: &str, response: Response<Bytes>) -> Result<Bytes> {
+        let address = &self.address;
         let status = response.status();
         let body = response.into_body();
 

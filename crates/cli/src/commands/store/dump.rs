@@ -9,8 +9,8 @@ use kvorum_playground::{Playground, RUN_MARK};
 use kvorum_script::{ListedEntry, Listing};
 use kvorum_server::{DataFolder, ReplayError, Salvage};
 
-use super::ClientArgs;
 use super::client::{StoreClient, block_on};
+use super::{ClientArgs, backup};
 use crate::files::data_folder::{JOURNAL, is_data_folder};
 use crate::files::output::OutputOption;
 use crate::files::output_flag::OutputArgs;
@@ -27,20 +27,32 @@ pub(crate) fn dump(source: &str, connection: &ClientArgs, output: &OutputArgs) -
         && !source.contains(RUN_MARK)
         && !Path::new(source).exists();
     if is_server {
-        return output.redirect_replacing(are_dumps, || dump_server(source, connection, output));
+        let client = StoreClient::new(source, connection)?;
+        return redirect(client.address(), output, || dump_server(&client, output));
     }
 
     // A run can contain a custom program, so replay it in a worker process.
-    isolate(1, || exit_code(output.redirect_replacing(are_dumps, || dump_run(source, output))))
+    isolate(1, || exit_code(redirect(&canonical(source), output, || dump_run(source, output))))
 }
 
-/// Whether both texts are dumps with at least one key.
-fn are_dumps(old: &str, new: &str) -> bool {
-    [old, new].iter().all(|text| text.starts_with(r#"{"key":"#))
+/// Saves what `command` prints as a backup of `source`, if there's a file for it.
+fn redirect(
+    source: &str,
+    output: &OutputArgs,
+    command: impl FnOnce() -> CommandResult,
+) -> CommandResult {
+    output.redirect_to(command, |file, dump| backup::save(file, dump, source, output))
 }
 
-fn dump_server(url: &str, connection: &ClientArgs, output: &OutputArgs) -> CommandResult {
-    let client = StoreClient::new(url, connection)?;
+/// Spells a folder or a file the same way from any working directory. A link stays as it is.
+fn canonical(source: &str) -> String {
+    let path = Path::new(source).canonicalize();
+    let path = path.map_or(source.into(), |path| path.to_string_lossy().into_owned());
+    data_folder_of(&path).map_or(path.clone(), |folder| folder.to_string_lossy().into_owned())
+}
+
+fn dump_server(client: &StoreClient, output: &OutputArgs) -> CommandResult {
+    let url = client.address();
     let lines = block_on(client.send(Method::GET, "/dump", String::new()))?;
     let lines =
         str::from_utf8(&lines).with_context(|| format!("{url} didn't send a valid dump"))?;
@@ -96,7 +108,7 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
 /// status is 1 if anything may be missing.
 pub(crate) fn salvage(source: &str, output: &OutputArgs) -> CommandResult {
     isolate(1, || {
-        exit_code(output.redirect_replacing(are_dumps, || salvage_folder(source, output)))
+        exit_code(redirect(&canonical(source), output, || salvage_folder(source, output)))
     })
 }
 

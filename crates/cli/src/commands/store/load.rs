@@ -1,4 +1,4 @@
-//! `kvorum load`, which writes the keys and values in a dump to a running store.
+//! `kvorum load`, which writes the keys and values in a dump to a running store or a new folder.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -11,8 +11,9 @@ use axum::http::Method;
 use futures_util::{StreamExt, stream};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_process::system::interrupt;
-use kvorum_raft::store::Key;
+use kvorum_raft::store::{Command, Key, KeyChange};
 use kvorum_script::text::decode;
+use kvorum_server::load_into_folder;
 use kvorum_server_protocol::{MAX_STORE_BYTES, MAX_STORE_KEYS};
 use serde_json::json;
 
@@ -20,7 +21,7 @@ use super::ClientArgs;
 use super::client::{StoreClient, block_on};
 use super::lines::{self, Entry, MAX_DUMP_BYTES};
 use crate::output::exit::CommandResult;
-use crate::output::{Progress, say};
+use crate::output::{Progress, quoted, say};
 
 /// Concurrent writes load faster, because the server can sync them to disk together.
 const MAX_CONCURRENT_WRITES: usize = 64;
@@ -29,10 +30,21 @@ const MAX_PROGRESS_UPDATES: usize = 200;
 
 type Entries = BTreeMap<Key, Entry>;
 
-/// Loads the dump in `file`, or in standard input if `file` is missing or `-`. The whole dump is
-/// checked first, so nothing is written if any line is invalid or the store is too small for it.
-pub(crate) fn load(url: &str, file: Option<&Path>, connection: &ClientArgs) -> CommandResult {
-    let client = StoreClient::new(url, connection)?;
+/// Loads the dump in `file`, or in standard input if `file` is missing or `-`, into a server or a
+/// new data folder. The whole dump is checked first, so nothing is written if any line is invalid
+/// or the store is too small for it.
+pub(crate) fn load(target: &str, file: Option<&Path>, connection: &ClientArgs) -> CommandResult {
+    let folder = Path::new(target);
+    let client = if StoreClient::is_address(target) {
+        Some(StoreClient::new(target, connection)?)
+    } else {
+        ensure!(
+            !folder.is_file(),
+            "{target} is a file. Put a server's address or a new folder before the dump, as in \
+             `kvorum load http://localhost:8080 {target}`."
+        );
+        None
+    };
 
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.unwrap_or(Path::new("standard input"));
@@ -40,16 +52,30 @@ pub(crate) fn load(url: &str, file: Option<&Path>, connection: &ClientArgs) -> C
         |error: anyhow::Error| anyhow!("{}: {error:#}. Nothing was loaded.", name.display());
     let entries =
         read_dump(file).and_then(|bytes| lines::parse(&decode(&bytes)?)).map_err(reject)?;
+    let count = counted(entries.len() as u64, "key", "keys");
+
+    let Some(client) = client else {
+        check_capacity(&Entries::new(), &entries).map_err(reject)?;
+        load_into_folder(folder, entries.into_iter().map(to_write).collect())?;
+        say!("Loaded {count} into a folder. To serve it, run: kvorum --data {}", quoted(target));
+        return Ok(ExitCode::SUCCESS);
+    };
 
     block_on(async {
         let stored = entries_of_limited_store(&client).await?;
         if let Some(stored) = &stored {
             check_capacity(stored, &entries).map_err(reject)?;
         }
+        // The dump may be a backup, whose clients still remember the old store's revisions.
+        client.post_if_supported("/skip-revisions").await?;
         set_all(&client, &shrinking_first(&stored.unwrap_or_default(), &entries)).await
     })?;
-    say!("Loaded {}.", counted(entries.len() as u64, "key", "keys"));
+    say!("Loaded {count}.");
     Ok(ExitCode::SUCCESS)
+}
+
+fn to_write((key, Entry { value, ttl }): (Key, Entry)) -> Command {
+    Command::single(KeyChange { key, value: Some(value), ttl }, Vec::new())
 }
 
 /// Reads a file, or standard input for `None`. Fails if it's larger than any dump could be.

@@ -1,6 +1,7 @@
 //! Implements `kvorum dump`, `kvorum load`, and `--listen`, for using Kvorum as a key-value store.
 
 mod address;
+mod backup;
 mod client;
 pub(crate) mod dump;
 mod https;

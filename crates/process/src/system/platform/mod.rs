@@ -15,9 +15,10 @@ use std::thread;
 use kvorum_sim::program::ENGINE_STACK_BYTES;
 
 pub use self::os::{
-    catch_termination, check_process_support, connect_to_socket, is_child_running, is_device_name,
-    lead_new_group, parent_id, private_folder_builder, run_main, send_interrupt, set_nonblocking,
-    set_program_name, signal_group, terminating_signal, wait_for_parent_exit, wait_for_pipes,
+    catch_termination, check_process_support, connect_to_socket, hide_from_everyone,
+    is_child_running, is_device_name, lead_new_group, parent_id, private_folder_builder, run_main,
+    send_interrupt, set_nonblocking, set_program_name, signal_group, terminating_signal,
+    wait_for_parent_exit, wait_for_pipes,
 };
 
 /// Returns a builder for threads with enough stack to run JavaScript.

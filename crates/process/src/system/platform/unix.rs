@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -21,6 +22,8 @@ const PARENT_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Runs `main` on the current thread. Only Windows needs a new thread to get a larger stack.
 pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
+    // A write beyond `ulimit -f` then fails like any other, instead of killing the process.
+    let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     main()
 }
 
@@ -65,6 +68,12 @@ pub fn catch_termination() -> io::Result<impl Future<Output = ()>> {
 fn is_hangup_fatal() -> bool {
     let status = Command::new("/bin/sh").args(["-c", "kill -s HUP $$"]).env_clear().status();
     status.is_ok_and(|status| status.signal() == Some(SignalKind::hangup().as_raw_value()))
+}
+
+/// Limits a file to its owner if every user has access to it.
+pub fn hide_from_everyone(permissions: Permissions) -> Permissions {
+    let is_public = permissions.mode() & 0o007 != 0;
+    if is_public { Permissions::from_mode(0o600) } else { permissions }
 }
 
 /// Returns a builder for temporary folders that other users can't read.

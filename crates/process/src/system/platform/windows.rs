@@ -45,6 +45,11 @@ pub fn catch_termination() -> io::Result<impl Future<Output = ()>> {
     Ok(future::pending())
 }
 
+/// Changes nothing, because a file inherits its access rights from its folder.
+pub fn hide_from_everyone(permissions: std::fs::Permissions) -> std::fs::Permissions {
+    permissions
+}
+
 /// The default permissions are already private, because a new folder inherits them from the user's
 /// own temporary folder.
 pub fn private_folder_builder() -> tempfile::Builder<'static, 'static> {

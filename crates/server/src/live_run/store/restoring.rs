@@ -4,6 +4,7 @@
 //! clock does. No store commits a million entries per second, so its revisions stay below the
 //! number of microseconds since 1970. A restored store continues from that number.
 
+use std::path::Path;
 use std::thread;
 use std::time::SystemTime;
 
@@ -24,7 +25,11 @@ use crate::live_run::{LiveRun, MAX_BATCH_SIZE};
 use crate::logging::log;
 
 /// Writes a dump's keys to a new data folder, so that no client can see it half restored.
-pub fn load_into_folder(folder: DataFolder, writes: Vec<Command>) -> Result<()> {
+pub fn load_into_folder(path: &Path, writes: Vec<Command>) -> Result<()> {
+    DataFolder::create_with(path, |folder| fill(folder, writes))
+}
+
+fn fill(folder: DataFolder, writes: Vec<Command>) -> Result<()> {
     let load = move || {
         let mut store = StoreRun::new(None, Some(folder));
         store.execute_batch([Route::SkipRevisions])?;
