@@ -1,6 +1,8 @@
-//! Detects what kind of server the app was loaded from.
+//! Detects what kind of server the app was loaded from, and keeps the token that it requires.
 
-use crate::browser::dom;
+use crate::browser::{dom, storage};
+
+const STORE_TOKEN_KEY: &str = "kvorum-store-token";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServerKind {
@@ -26,4 +28,15 @@ pub(crate) fn kind() -> ServerKind {
     } else {
         ServerKind::Static
     }
+}
+
+/// Keeps the token of a protected store where it survives a reload.
+pub(crate) fn remember_token(token: &str) {
+    storage::session_set(STORE_TOKEN_KEY, token);
+}
+
+/// The URL parameter with which this tab identifies itself to a protected store, if it has a token.
+pub(crate) fn token_parameter() -> Option<String> {
+    let token = storage::session_get(STORE_TOKEN_KEY)?;
+    Some(format!("token={}", js_sys::encode_uri_component(&token)))
 }

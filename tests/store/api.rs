@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use test_server::{Client, Response};
 
 use crate::servers::{
-    BACKENDS, Backend, Member, Server, TOKEN, client_with_token, kvorum, wait_until,
+    BACKENDS, Backend, Member, Server, TOKEN, app_folder, client_with_token, free_address, kvorum,
+    wait_until,
 };
 
 const SUCCESS: &str = r#"{"status":"success"}"#;
@@ -237,11 +238,72 @@ fn the_listen_address_requires_the_token_and_serves_only_the_store() {
             server.client().assert_response(request, 404, "this path doesn't exist");
         }
 
-        // The app's own address serves both, without a token.
-        let mut local = Client::new(server.app_address);
+        // The app's own address serves both.
+        let mut local = server.app_client();
         local.assert_response("GET /", 200, "kvorum-hub");
         local.assert_response("GET /keys", 200, r#"{"keys":["k"]}"#);
     }
+}
+
+#[test]
+fn the_apps_address_serves_no_data_without_the_token() {
+    for backend in [Backend::BuiltIn, Backend::RunningEtcd] {
+        let server = Server::with_backend(backend, 1);
+        let mut stranger = Client::new(server.app_address);
+
+        for request in [
+            "GET /dump",
+            "GET /delete?key=k",
+            "DELETE /nodes/n1",
+            "GET /hub/page",
+            "GET /hub/etcd",
+            "GET /hub/page?token=wrong",
+            "POST /hub/page/poll?id=1",
+        ] {
+            stranger.assert_response(request, 401, "requires a token");
+        }
+        stranger.assert_response("GET /", 200, "kvorum-hub");
+        stranger.assert_response("GET /health", 200, "healthy");
+    }
+}
+
+#[test]
+fn the_printed_link_lets_a_tab_in_without_revealing_the_token() {
+    let folder = app_folder();
+    let arguments = "--data data --port 0 --token-file token --with-parent";
+    let mut server = test_server::Server::start(&mut kvorum(folder.path(), arguments));
+
+    let link = server.wait_for_line(|line| line.contains("#host=").then(|| line.trim().to_owned()));
+    let (url, secret) = link.split_once("/#host=").unwrap();
+
+    assert_ne!(secret, TOKEN);
+    let mut tab = Client::from_url(url);
+    assert_eq!(tab.fetch_status("POST /hub/page/poll?id=1"), 401);
+    assert_eq!(tab.fetch_status(&format!("POST /hub/page/poll?id=1&token={secret}")), 200);
+}
+
+#[test]
+fn etcd_credentials_are_never_shared_at_an_address_without_a_token() {
+    let folder = app_folder();
+    let arguments = format!("etcd --endpoints {} --user app --listen 127.0.0.1:0", free_address());
+
+    let output = kvorum(folder.path(), &arguments).env("ETCDCTL_PASSWORD", "a").output().unwrap();
+
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.contains("could use your etcd credentials"), "{error}");
+}
+
+#[test]
+fn a_transaction_accepts_a_revision_as_text() {
+    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let mut client = server.client();
+    client.fetch_ok("POST /set?key=k&value=1", "");
+    let mut status_for = |revision: &str| {
+        let body = json!({ "if": [{ "key": "k", "revision": revision }] }).to_string();
+        client.fetch_text("POST /txn", &body).unwrap().0
+    };
+
+    assert_eq!(["2", "3", "two"].map(&mut status_for), [200, 409, 400]);
 }
 
 /// A proxy would repeat such a write after a broken connection.
@@ -250,7 +312,7 @@ fn only_the_apps_address_accepts_a_write_by_get() {
     for backend in BACKENDS {
         let server = Server::with_backend(backend, 1);
         let mut client = server.client();
-        Client::new(server.app_address).fetch_ok("GET /set?key=k&value=old", "");
+        server.app_client().fetch_ok("GET /set?key=k&value=old", "");
 
         for (request, allowed) in [
             ("GET /set?key=k&value=new&expected=old", "POST"),

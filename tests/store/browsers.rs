@@ -47,7 +47,7 @@ fn a_class_forbids_other_sites_to_frame_it() {
 #[test]
 fn a_browser_that_only_sends_a_referrer_cannot_write_for_another_site() {
     let server = Server::with_backend(Backend::BuiltIn, 1);
-    let from = |page: &str| Client::new(server.app_address).with_header("referer", page);
+    let from = |page: &str| server.app_client().with_header("referer", page);
 
     from("http://localhost:3000/").assert_response(WRITE, 403, "other websites");
     server.client().assert_response("GET /get?key=k", 404, "Key not found");
@@ -58,7 +58,7 @@ fn a_browser_that_only_sends_a_referrer_cannot_write_for_another_site() {
 #[test]
 fn a_prefetch_never_writes() {
     let server = Server::with_backend(Backend::BuiltIn, 1);
-    Client::new(server.app_address).fetch_ok("GET /set?key=k&value=old", "");
+    server.app_client().fetch_ok("GET /set?key=k&value=old", "");
 
     for (name, value) in [
         ("sec-purpose", "prefetch"),
@@ -67,7 +67,7 @@ fn a_prefetch_never_writes() {
         ("x-purpose", "preview"),
         ("x-moz", "prefetch"),
     ] {
-        let mut browser = Client::new(server.app_address).with_header(name, value);
+        let mut browser = server.app_client().with_header(name, value);
 
         for request in [WRITE, "GET /set/?key=k&value=1", "GET /delete?key=k"] {
             browser.assert_response(request, 403, "a prefetch can't change the store");

@@ -96,7 +96,7 @@ fn the_examples_in_the_guide_work() {
         assert!(example.contains(EXAMPLE_URL), "{example}");
         assert!(GUIDE.contains(&example) || language.extension == "mjs", "{example}");
 
-        let server = Server::with_backend(Backend::BuiltIn, 1);
+        let server = Server::without_token("--data data");
         let example = example.replace(EXAMPLE_URL, &format!("http://{}", server.app_address));
         let output = language.install(server.folder.path(), &example).output().unwrap();
 
@@ -114,7 +114,7 @@ fn the_examples_in_the_guide_work() {
 
 #[test]
 fn the_clients_can_send_a_name() {
-    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let server = Server::without_token("--data data");
 
     for (language, option) in LANGUAGES.iter().zip([r#"name="NAME""#, r#""", { name: "NAME" }"#]) {
         let run_example_as = |name: &str| {
@@ -136,7 +136,7 @@ fn the_clients_can_send_a_name() {
 
 /// Runs the tests that are written in the client's own language.
 fn assert_handles_faults(language: &Language) {
-    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let server = Server::without_token("--data data");
     let mut command = language.install(server.folder.path(), &language.read("tests/store/faults"));
     command.arg(format!("http://{}", server.address)).arg(TOKEN);
 
@@ -160,7 +160,7 @@ fn the_javascript_client_handles_faults() {
 
 #[test]
 fn the_clients_work_behind_a_gateway_with_a_path_prefix() {
-    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let server = Server::without_token("--data data");
     let gateway = ReverseProxy::forwarding_to(&server.app_address.to_string());
 
     for language in LANGUAGES {
@@ -183,7 +183,7 @@ fn the_clients_work_behind_a_gateway_with_a_path_prefix() {
 
 #[test]
 fn only_the_stores_own_404_means_that_a_key_is_missing() {
-    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let server = Server::without_token("--data data");
     let gateway = ReverseProxy::forwarding_to(&server.app_address.to_string());
 
     // The gateway only forwards `/kv`, and sends its own 404 for any other path.
@@ -199,7 +199,7 @@ fn only_the_stores_own_404_means_that_a_key_is_missing() {
 
 #[test]
 fn the_clients_ignore_http_proxy_for_a_loopback_address() {
-    let server = Server::with_backend(Backend::BuiltIn, 1);
+    let server = Server::without_token("--data data");
     let address = server.app_address.to_string();
     // The example fails if it uses this proxy, because a gateway responds to it with 404.
     let proxy = ReverseProxy::forwarding_to(&address);

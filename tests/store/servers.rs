@@ -176,12 +176,12 @@ pub(crate) fn start_quietly(command: &mut Command) -> Process {
     Process::start(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap()
 }
 
-/// A Kvorum server that was started with `--listen`, unless it's a demonstration.
+/// A Kvorum server that was started with `--listen`, unless it has no token.
 pub(crate) struct Server {
     pub(crate) process: test_server::Server,
     /// Serves only the store, and requires the token.
     pub(crate) address: SocketAddr,
-    /// Serves both the app and the store, without a token.
+    /// Serves both the app and the store, and requires the token if there is one.
     pub(crate) app_address: SocketAddr,
     /// This is empty unless the backend is [`Backend::RunningEtcd`].
     pub(crate) members: Vec<Member>,
@@ -204,7 +204,7 @@ impl Server {
     fn with_scheme(backend: Backend, size: usize, scheme: &str) -> Self {
         println!("{backend:?}");
         match backend {
-            Backend::Demonstration => Self::launch_demonstration(),
+            Backend::Demonstration => Self::without_token(""),
             Backend::BuiltIn => Self::launch("--data data", scheme),
             Backend::StartedEtcd => {
                 Self::launch(&format!("etcd {size} --fast --data data"), scheme)
@@ -221,10 +221,11 @@ impl Server {
         Self::launch(arguments, "http")
     }
 
-    fn launch_demonstration() -> Self {
+    /// Starts a server that has only the app's address.
+    pub(crate) fn without_token(arguments: &str) -> Self {
         let folder = app_folder();
         let address = free_address();
-        let arguments = format!("--port {} --no-open --with-parent", address.port());
+        let arguments = format!("{arguments} --port {} --no-open --with-parent", address.port());
         let process = test_server::Server::start(&mut kvorum(folder.path(), &arguments));
 
         wait_until("a healthy store", || Client::new(address).fetch_status("GET /health") == 200);
@@ -264,6 +265,10 @@ impl Server {
             Some(file) => over_tls(client, file),
             None => client,
         }
+    }
+
+    pub(crate) fn app_client(&self) -> Client {
+        client_with_token(self.app_address, TOKEN)
     }
 
     /// Sends `/watch` with these parameters on `count` connections, and returns them unread.

@@ -68,7 +68,7 @@ fn renewals_transactions_and_watches_have_the_same_guards_as_other_requests() {
     const RENEW: &str = "GET /renew?key=k&revision=2";
 
     let server = Server::with_backend(Backend::BuiltIn, 1);
-    let from_app_port = |name, value| Client::new(server.app_address).with_header(name, value);
+    let from_app_port = |name, value| server.app_client().with_header(name, value);
 
     for request in ["POST /renew?key=k&revision=2", "POST /txn", "POST /txn/", PROBE] {
         Client::new(server.address).assert_response(request, 401, "requires a token");
@@ -116,4 +116,48 @@ async fn a_cluster_that_runs_a_program_rejects_the_requests_that_need_revisions(
     ] {
         client.assert_response(request, 501, "need Kvorum's own Raft");
     }
+}
+
+/// Neither the watchers that a change wakes nor the ones that arrive late ever read their response.
+#[cfg(target_os = "linux")]
+#[test]
+fn watchers_do_not_each_get_a_copy_of_the_data() {
+    use std::io::BufRead;
+
+    const KEYS: usize = 16;
+    const VALUE_BYTES: usize = 64_000;
+    const GROUP_SIZE: usize = 100;
+
+    for backend in [Backend::BuiltIn, Backend::Demonstration] {
+        let server = Server::with_backend(backend, 1);
+        let mut client = server.client();
+        for key in 0..KEYS {
+            client.fetch_ok("POST /set", &format!("key=k{key}&value={}", "x".repeat(VALUE_BYTES)));
+        }
+        let peak_before = peak_memory_bytes(&server);
+
+        let revision = &client.fetch_json("GET /keys?values=true&limit=1")["revision"];
+        let query = format!("prefix=k&revision={revision}&wait=10m");
+        let mut clients = server.start_watchers(GROUP_SIZE, &query);
+        client.fetch_ok("POST /set?key=k&value=1", "");
+        clients.extend(server.start_watchers(GROUP_SIZE, &query));
+        for client in &mut clients {
+            assert!(client.fill_buf().unwrap().starts_with(b"HTTP/1.1 200"));
+        }
+
+        let growth = peak_memory_bytes(&server) - peak_before;
+        assert!(growth < clients.len() * KEYS * VALUE_BYTES / 8, "{backend:?}: {growth} bytes");
+        let listing = client.fetch_ok("GET /keys?values=true", "");
+        for client in [0, GROUP_SIZE] {
+            assert!(Response::read_from(&mut clients[client]).unwrap().into_text() == listing);
+        }
+    }
+}
+
+#[cfg(target_os = "linux")]
+fn peak_memory_bytes(server: &Server) -> usize {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", server.process.child.id()));
+    let status = status.unwrap();
+    let mut words = status.split_whitespace().skip_while(|word| *word != "VmHWM:");
+    words.nth(1).unwrap().parse::<usize>().unwrap() * 1024
 }

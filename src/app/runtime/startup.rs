@@ -64,6 +64,12 @@ fn read_url_and_storage() -> StartupContext {
 
 /// Determines this tab's role from the kind of server that the app was loaded from.
 fn role_for_server() -> Role {
+    if matches!(server::kind(), ServerKind::Local | ServerKind::RealCluster)
+        && let Some(token) = url::take_fragment(opened_link::HOST_TOKEN_MARK)
+    {
+        server::remember_token(&token);
+    }
+
     match server::kind() {
         ServerKind::RealCluster if opened_link::trace().is_none() => Role::Observer,
         ServerKind::Static | ServerKind::RealCluster => Role::Alone,

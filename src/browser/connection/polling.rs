@@ -10,10 +10,10 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
 
 use super::{ConnectionEvent, OnEvent};
-use crate::browser::{dom, random};
+use crate::browser::{dom, random, server};
 
-/// The HTTP status with which the server reports that it has closed the connection.
-const GONE: u16 = 410;
+/// The HTTP statuses with which the server says why it has rejected or closed the connection.
+const CLOSING_STATUSES: [u16; 2] = [401, 410];
 
 /// Polls the server until it's dropped.
 pub(super) struct Polling(Rc<PollingState>);
@@ -28,8 +28,9 @@ struct PollingState {
 impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
         let state = Rc::<PollingState>::default();
+        let token = server::token_parameter().map(|token| format!("&{token}")).unwrap_or_default();
         // The ID tells the server which requests belong to the same connection.
-        let url = format!("{path}/poll?id={}", random::id());
+        let url = format!("{path}/poll?id={}{token}", random::id());
         spawn_local(poll_until_closed(url, Rc::clone(&state), on_event));
         Self(state)
     }
@@ -84,7 +85,8 @@ async fn poll_once(url: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
 
     if !response.ok() {
         let text = JsFuture::from(response.text().map_err(no_reason)?).await.map_err(no_reason)?;
-        return Err(text.as_string().filter(|text| response.status() == GONE && !text.is_empty()));
+        let is_closed = CLOSING_STATUSES.contains(&response.status());
+        return Err(text.as_string().filter(|text| is_closed && !text.is_empty()));
     }
 
     let buffer = response.array_buffer().map_err(no_reason)?;

@@ -11,7 +11,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
 use super::{ConnectionEvent, OnEvent};
-use crate::browser::dom;
+use crate::browser::{dom, server};
 
 /// A WebSocket that closes when it's dropped.
 pub(super) struct Socket {
@@ -24,7 +24,9 @@ impl Socket {
     pub(super) fn connect(path: &str, on_event: &OnEvent) -> Option<Self> {
         let location = dom::window()?.location();
         let scheme = if location.protocol().ok()? == "https:" { "wss:" } else { "ws:" };
-        let socket = WebSocket::new(&format!("{scheme}//{}{path}", location.host().ok()?)).ok()?;
+        let host = location.host().ok()?;
+        let query = server::token_parameter().map(|token| format!("?{token}")).unwrap_or_default();
+        let socket = WebSocket::new(&format!("{scheme}//{host}{path}{query}")).ok()?;
         socket.set_binary_type(BinaryType::Arraybuffer);
 
         let [on_open, on_message, on_close] = [(); 3].map(|()| Rc::clone(on_event));

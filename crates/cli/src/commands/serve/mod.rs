@@ -232,18 +232,23 @@ pub(crate) async fn simulated_cluster(
     StoreArgs { data, in_memory, listen }: &StoreArgs,
     embedded_app: &[u8],
 ) -> Result<ExitCode> {
-    let store = listen.check()?;
+    let has_credentials = false;
+    let store = listen.check(has_credentials)?;
     ensure!(
-        store.is_none() || data.data.is_some() || *in_memory,
+        store.address.is_none() || data.data.is_some() || *in_memory,
         "Without a data folder, the store would forget every write when it stops. Add `--data \
          my-store` to keep the data, or --in-memory if you don't need it."
     );
 
+    let header = store
+        .token_expression
+        .as_ref()
+        .map_or(String::new(), |token| format!("-H \"Authorization: Bearer {token}\" "));
     let folder = data.open()?;
     let server = PageServer::bind_store(args, store, data.data.as_deref(), embedded_app).await?;
 
     inform!("Kvorum runs at {}", server.address);
-    inform!("To set a key, run: curl \"{}/set?key=myKey&value=myValue\"", server.address);
+    inform!("To set a key, run: curl {header}\"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
     inform!("Press Ctrl-C to stop.");
     server.serve_simulated_cluster(folder).await
@@ -365,7 +370,8 @@ pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<Exit
     let config = etcd::EtcdConfig { program: etcd::find_executable()?, data, members, settings };
     let plan = args.fault_injection_args.plan(System::Etcd, !settings.new)?;
 
-    let store = args.listen.check()?;
+    let has_credentials = false;
+    let store = args.listen.check(has_credentials)?;
     let server = PageServer::bind_store(&args.page, store, None, embedded_app).await?;
     let cluster = etcd::start_for_app(&config, &server.listeners.page).await?;
 
@@ -376,7 +382,7 @@ pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<Exit
 /// Runs `kvorum etcd --endpoints`, which shows a cluster that's already running.
 async fn existing_etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     let etcd::EndpointArgs { endpoints, write, credentials } = &args.existing;
-    let store = args.listen.check()?;
+    let store = args.listen.check(credentials.user.is_some() || credentials.cert.is_some())?;
     let server = PageServer::bind_store(&args.page, store, None, embedded_app).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
 

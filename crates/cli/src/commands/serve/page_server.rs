@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use kvorum_process::live::LiveStore;
-use kvorum_server::{Audience, DataFolder, Listeners, Site};
+use kvorum_server::{Audience, DataFolder, Listeners, Site, Token};
 
 use super::{PageArgs, ServeOptions, find_app, open_browser};
-use crate::commands::store::StoreAddress;
+use crate::commands::store::StoreAccess;
 use crate::output::inform;
 use crate::system::ports::{PortFlag, listen};
 use crate::system::shutdown;
@@ -23,6 +23,8 @@ pub(super) struct PageServer<'a> {
     pub(super) address: String,
     /// How to connect to the store's own address, if it has one.
     store_instructions: Option<String>,
+    /// How to open the app, if its port needs a secret.
+    link_instructions: Option<String>,
     options: &'a ServeOptions,
 }
 
@@ -35,10 +37,11 @@ impl<'a> PageServer<'a> {
     /// graceful shutdown. `data` is the built-in store's data folder.
     pub(super) async fn bind_store(
         args: &'a PageArgs,
-        store: Option<StoreAddress<'_>>,
+        access: StoreAccess<'_>,
         data: Option<&Path>,
         embedded_app: &[u8],
     ) -> Result<Self> {
+        let StoreAccess { address: store, token, is_protected, .. } = access;
         let port = store.as_ref().map_or(args.port, |store| store.app_port(args.port));
         let bound_store = match store {
             Some(store) => Some(store.bind(data).await?),
@@ -48,22 +51,54 @@ impl<'a> PageServer<'a> {
         let mut server = Self::bind_port(port, &args.options, embedded_app).await?;
         (server.listeners.store, server.store_instructions) = bound_store.unzip();
         server.listeners.stop = Box::pin(shutdown::requested()?);
+        if is_protected {
+            server.protect_app_port(token)?;
+        }
         Ok(server)
+    }
+
+    /// The link gets a token of its own, so that the user's token never appears in a log.
+    fn protect_app_port(&mut self, token: Option<Token>) -> Result<()> {
+        let link_token = Token::generate()?;
+        let mut instructions = format!(
+            "To open the app, use this link (don't share it):\n  {}/#host={}",
+            self.address,
+            link_token.secret()
+        );
+        if token.is_none() {
+            instructions += "\nHTTP clients need the text after `#host=` as their bearer token. To \
+                choose one that lasts, use --token-file.";
+        }
+
+        self.link_instructions = Some(instructions);
+        self.listeners.page_tokens = token.into_iter().chain([link_token]).collect();
+        Ok(())
     }
 
     async fn bind_port(port: u16, options: &'a ServeOptions, embedded_app: &[u8]) -> Result<Self> {
         let site = find_app(options.page.as_deref(), embedded_app)?;
         let listener = listen((Ipv4Addr::LOCALHOST, port).into(), PortFlag::Port).await?;
         let address = format!("http://localhost:{}", listener.local_addr()?.port());
-        Ok(Self { site, listeners: listener.into(), address, store_instructions: None, options })
+        let listeners = listener.into();
+        Ok(Self {
+            site,
+            listeners,
+            address,
+            store_instructions: None,
+            link_instructions: None,
+            options,
+        })
     }
 
     /// Opens the app in a browser. If the store has its own address, this prints that address
-    /// instead, because an open app would slow down other machines' requests.
+    /// instead, because an open app would slow down other machines' requests. It doesn't open a
+    /// link with a token either, because other users could see it in the browser's command line.
     fn announce(&self) {
-        match &self.store_instructions {
-            Some(instructions) => inform!("{instructions}"),
-            None => open_browser(&self.address, self.options),
+        for instructions in self.link_instructions.iter().chain(&self.store_instructions) {
+            inform!("{instructions}");
+        }
+        if self.link_instructions.is_none() && self.store_instructions.is_none() {
+            open_browser(&self.address, self.options);
         }
     }
 

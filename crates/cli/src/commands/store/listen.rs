@@ -41,19 +41,41 @@ pub(crate) struct StoreAddress<'a> {
     uses_https: bool,
 }
 
-impl ListenArgs {
-    /// Checks that the flags are safe, without changing anything. Returns `None` if there's no
-    /// `--listen`.
-    pub(crate) fn check(&self) -> Result<Option<StoreAddress<'_>>> {
-        let Some(address) = &self.listen else {
-            ensure!(
-                self.token.token_file.is_none(),
-                "--token-file requires --listen, because the token only protects that address."
-            );
-            return Ok(None);
-        };
+/// How clients reach the store, once the flags have been checked.
+pub(crate) struct StoreAccess<'a> {
+    pub(crate) address: Option<StoreAddress<'a>>,
+    pub(crate) token: Option<Token>,
+    /// Text that a shell expands to the token.
+    pub(crate) token_expression: Option<String>,
+    /// Whether the app's port needs a secret, because it would otherwise get around one.
+    pub(crate) is_protected: bool,
+}
 
+impl ListenArgs {
+    /// Checks that the flags are safe, without changing anything. `has_credentials` says whether
+    /// Kvorum logs in to the cluster on its clients' behalf.
+    pub(crate) fn check(&self, has_credentials: bool) -> Result<StoreAccess<'_>> {
         let token = self.token.read()?;
+        let token_expression = token.as_ref().map(|token| self.token.shell_expression(token));
+        let address =
+            self.listen.as_ref().map(|address| self.check_address(address, token.clone()));
+        let address = address.transpose()?;
+        ensure!(
+            !has_credentials || address.is_none() || token.is_some(),
+            "Every account on this machine could use your etcd credentials at the --listen address, \
+             so the store needs a token. Set the KVORUM_TOKEN environment variable, or use \
+             --token-file to read the token from a file. {TOKEN_ADVICE}"
+        );
+
+        let is_protected = has_credentials || token.is_some();
+        Ok(StoreAccess { address, token, token_expression, is_protected })
+    }
+
+    fn check_address<'a>(
+        &'a self,
+        address: &'a ListenAddress,
+        token: Option<Token>,
+    ) -> Result<StoreAddress<'a>> {
         if !address.is_loopback() {
             let reason = format!("Other machines can reach {}", address.socket);
             let length = token.as_ref().map(|token| token.secret().len()).with_context(|| {
@@ -70,7 +92,7 @@ impl ListenArgs {
         }
 
         let uses_https = self.https.is_enabled(address)?;
-        Ok(Some(StoreAddress { args: self, address, token, uses_https }))
+        Ok(StoreAddress { args: self, address, token, uses_https })
     }
 }
 

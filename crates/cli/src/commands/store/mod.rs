@@ -13,5 +13,5 @@ mod token;
 pub(crate) use address::ListenAddress;
 pub(crate) use client::ClientArgs;
 pub(crate) use dump::{dump, salvage};
-pub(crate) use listen::{ListenArgs, StoreAddress};
+pub(crate) use listen::{ListenArgs, StoreAccess};
 pub(crate) use load::load;

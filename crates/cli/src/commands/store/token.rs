@@ -17,7 +17,8 @@ const TOKEN_VARIABLE: &str = "KVORUM_TOKEN";
 pub(super) struct TokenFileArgs {
     /// Read the store's token from this file
     ///
-    /// By default, the token is read from the KVORUM_TOKEN environment variable.
+    /// By default, the token is read from the KVORUM_TOKEN environment variable. A server that has
+    /// a token requires it on the app's port too.
     #[arg(long, value_name = "FILE")]
     pub(super) token_file: Option<PathBuf>,
 }
