@@ -2,15 +2,15 @@
 //!
 //! A long listing is formatted a part at a time from a copy of the store, which shares its data
 //! with the original. It therefore shows a single point in time and doesn't block writes. A
-//! connection holds only the part that it's sending, and the watchers that one change has woken
-//! share their parts, so each is usually formatted once.
+//! connection holds only the part that it's sending. The watchers that one change has woken also
+//! share a cache of about one part per watcher, so that a crowd doesn't format each part many times.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::iter;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use axum::body::{Body, Bytes, HttpBody};
@@ -61,7 +61,7 @@ impl Reply {
         match self {
             Self::Whole(answer) => answer,
             Self::Shared(answer) => Arc::unwrap_or_clone(answer),
-            Self::Listing(LongListing { source, .. }) => source.listing.of_store(&source.store),
+            Self::Listing(long) => long.source.listing.of_store(&long.source.store),
         }
     }
 
@@ -96,8 +96,8 @@ pub(crate) struct LongListing {
 struct Source {
     listing: Listing,
     store: Store,
-    /// The parts that some client is at, by number.
-    parts: Mutex<BTreeMap<usize, Weak<ListingPart>>>,
+    /// The furthest parts that any client has reached, by number.
+    parts: Mutex<BTreeMap<usize, Arc<ListingPart>>>,
 }
 
 impl LongListing {
@@ -114,18 +114,31 @@ impl LongListing {
     }
 }
 
-impl Source {
-    /// Returns the part that starts at `cursor`, and formats it unless another client has it.
-    fn part(&self, number: usize, cursor: &ListingCursor) -> Arc<ListingPart> {
-        let mut parts = self.parts.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(part) = parts.get(&number).and_then(Weak::upgrade) {
-            return part;
-        }
+impl Drop for LongListing {
+    fn drop(&mut self) {
+        self.source.trim_cache();
+    }
+}
 
-        let part = share(self.listing.part_of_store(&self.store, Some(cursor), PART_BYTES));
-        parts.retain(|_, other| other.strong_count() > 0);
-        parts.insert(number, Arc::downgrade(&part));
+impl Source {
+    /// Returns the part that starts at `cursor`, and formats it unless it's in the cache.
+    fn part(self: &Arc<Self>, number: usize, cursor: &ListingCursor) -> Arc<ListingPart> {
+        let format = || share(self.listing.part_of_store(&self.store, Some(cursor), PART_BYTES));
+        let part = Arc::clone(self.parts().entry(number).or_insert_with(format));
+        self.trim_cache();
         part
+    }
+
+    /// Keeps fewer parts than there are clients, so that a straggler can't pin a whole listing.
+    fn trim_cache(self: &Arc<Self>) {
+        let mut parts = self.parts();
+        while parts.len() >= Arc::strong_count(self) {
+            parts.pop_first();
+        }
+    }
+
+    fn parts(&self) -> MutexGuard<'_, BTreeMap<usize, Arc<ListingPart>>> {
+        self.parts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -238,16 +251,18 @@ mod tests {
     }
 
     #[test]
-    fn clients_share_a_part_and_free_it_when_the_last_one_moves_on() {
+    fn a_crowd_shares_the_parts_that_one_client_has_passed_until_it_leaves() {
         let reply = Reply::listing(Listing::Dump, &store_with_values_of(PART_BYTES));
-        let Reply::Listing(listing) = reply else { panic!("the dump should be long") };
-        let mut clients = [(); 2].map(|()| listing.clone().into_chunks());
+        let Reply::Listing(straggler) = reply else { panic!("the dump should be long") };
+        let crowd = vec![straggler.clone(); 10];
 
-        let [first, second] = clients.each_mut().map(|chunks| chunks.nth(1).unwrap().as_ptr());
-        assert_eq!(first, second);
+        let part_count = straggler.clone().into_chunks().count();
+        assert_eq!(straggler.source.parts().len(), part_count - 1, "all but the first are cached");
 
-        let part = listing.source.parts.lock().unwrap()[&1].clone();
-        clients.iter_mut().for_each(|chunks| drop(chunks.next()));
-        assert_eq!(part.strong_count(), 0);
+        let cached = straggler.source.parts()[&1].text.as_ptr();
+        assert_eq!(straggler.clone().into_chunks().nth(1).unwrap().as_ptr(), cached);
+
+        drop(crowd);
+        assert_eq!(straggler.source.parts().len(), 1);
     }
 }
