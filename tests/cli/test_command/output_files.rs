@@ -12,8 +12,8 @@ const SCRIPT: &str = "cluster 3 seed 1\nwait leader\n";
 const TRACE: &str = include_str!("../../observed/two_leaders.trace");
 
 /// The options with a path that is only read, and `--data`, whose folder has its own tests.
-const OTHER_PATHS: &str = "cacert cert challenge data key mapping page patterns program \
-    sheet tls-cert tls-key token-file";
+const OTHER_PATHS: &str = "cacert cert challenge data key mapping page password-file patterns \
+    program sheet tls-cert tls-key token-file";
 
 /// Each row has a command that ends with an output option, the command's input files, and, if the
 /// option takes a folder, the file that it writes there.
