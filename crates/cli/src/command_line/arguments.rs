@@ -168,15 +168,17 @@ Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD envi
         #[command(flatten)]
         connection: store::ClientArgs,
     },
-    /// Load keys and values from a dump into a running server
+    /// Load keys and values from a dump into a running server or a new data folder
     ///
     /// Kvorum validates the whole dump first and doesn't load anything if a line is invalid or the
     /// store is too small. Keys that aren't in the dump are left unchanged.
     #[command(after_help = "Examples:
   kvorum load http://localhost:8080 data.jsonl
+  kvorum load restored-store backup.jsonl
   kvorum dump my-cluster | kvorum load http://localhost:8080")]
     Load {
-        /// The address of the server
+        /// The address of the server, or a new folder to use with --data
+        #[arg(value_name = "URL_OR_FOLDER")]
         url: String,
         /// The dump file to load
         ///
