@@ -246,8 +246,9 @@ fn import_unwrapped(
         let own_names = run.own_names.take();
         let names = own_names.as_ref().unwrap_or(&logs.names);
         let follows_test = !format.is_server_log() && !traces.is_empty();
+        let is_test = run.title.is_some();
         let dialect = &options.dialect;
-        let merger = TraceMerger { format: &format, files, names, dialect, follows_test };
+        let merger = TraceMerger { format: &format, files, names, dialect, is_test, follows_test };
         traces.extend(if options.is_one_group {
             merger.merge(run, &mut logs.line_notes)
         } else {

@@ -67,6 +67,8 @@ pub(super) struct TraceMerger<'a> {
     pub(super) files: &'a [LogFile<'a>],
     pub(super) names: &'a [String],
     pub(super) dialect: &'a Dialect,
+    /// Whether the run begins with a test's title.
+    pub(super) is_test: bool,
     /// Whether the run comes after another test, whose nodes may go on printing their own terms.
     pub(super) follows_test: bool,
 }

@@ -113,6 +113,7 @@ fn mark_unlogged_restarts<'a>(
     merger: &TraceMerger<'_>,
     notes: &mut LineNotes<'a>,
 ) -> Stream<'a> {
+    let mut first_term = None;
     let mut last_term = 0;
     let mut last_commit_index = 0;
     let mut marked: Stream<'a> = Vec::with_capacity(stream.len());
@@ -131,13 +132,17 @@ fn mark_unlogged_restarts<'a>(
 
             if term < last_term {
                 let is_within_error = last_term - term <= merger.format.max_term_error();
-                if term == 0 || is_about_request || is_within_error || merger.follows_test {
+                // An excerpt may leave out the previous test, but begin with its late lines.
+                let may_be_from_other_test =
+                    merger.follows_test || (merger.is_test && first_term == Some(last_term));
+                if term == 0 || is_about_request || is_within_error || may_be_from_other_test {
                     marked.push(Statement { fact: Fact::Gap, ..statement });
                 }
             } else if commit_index < last_commit_index {
                 notes.add(LineCorrection::UnloggedRestart, statement.source_line);
                 marked.push(Statement { fact: Fact::Gap, ..statement });
             }
+            first_term = first_term.or(report.term);
             last_term = term;
             last_commit_index = commit_index;
         }

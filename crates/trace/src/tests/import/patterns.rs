@@ -81,6 +81,15 @@ fn a_late_line_from_the_previous_test_causes_no_violation() {
 }
 
 #[test]
+fn a_term_that_decreases_later_in_a_test_is_a_violation() {
+    let falls = "004000 PERS S2 Saved State T:5 VF:-1\n004100 PERS S2 Saved State T:2 VF:-1\n";
+
+    let imported = import_logs(&[course_test_log("persistence", 0) + falls]);
+
+    assert_eq!(imported.cluster.broken(), ["monotonic"]);
+}
+
+#[test]
 fn a_second_vote_after_losing_saved_state_is_a_violation() {
     // S2 has voted for S0 in term 1. It restarts without that vote and votes for S1.
     let restarted =
