@@ -86,7 +86,7 @@ async fn the_subject_of_every_step_is_visible_uncovered_and_whole_on_a_projector
 #[tokio::test]
 #[ignore = "thorough"]
 async fn the_subject_of_every_step_is_visible_uncovered_and_whole_on_a_phone() -> Outcome {
-    assert_lessons_are_readable(Window::SHORT_PHONE, "").await
+    assert_lessons_are_readable(Window::SHORT_PHONE, "&mode=watch").await
 }
 
 /// Runs a demonstration natively to find out which of its steps cite an entry.
