@@ -110,3 +110,26 @@ fn tests_are_ignored_only_where_a_step_runs_them() {
         );
     }
 }
+
+/// Whether a manifest tells Cargo not to run the unit tests of its library.
+fn skips_library_tests(manifest: &Path) -> bool {
+    let text = fs::read_to_string(manifest).unwrap_or_default();
+    let library = text.lines().skip_while(|line| *line != "[lib]");
+    library.take_while(|line| !line.is_empty()).any(|line| line == "test = false")
+}
+
+#[test]
+fn a_library_whose_tests_are_switched_off_has_none() {
+    let packages = ["crates", "tests/support"].map(|folder| list_entries(&path(folder))).concat();
+    let sources: Vec<_> = packages
+        .iter()
+        .filter(|package| skips_library_tests(&package.join("Cargo.toml")))
+        .map(|package| package.join("src"))
+        .filter(|folder| folder.is_dir())
+        .collect();
+    assert!(sources.contains(&path("crates/js/src")), "{sources:?}");
+
+    for file in sources.iter().flat_map(|folder| rust_files(folder)) {
+        assert!(!has_tests(&file), "Remove `test = false` from the package of {}.", file.display());
+    }
+}

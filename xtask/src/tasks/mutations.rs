@@ -1,5 +1,5 @@
-//! `cargo xtask mutations` passes its arguments to the benchmark in `crates/js/benches/mutations`.
-//! It isn't part of `cargo xtask test`, because it takes hours.
+//! `cargo xtask mutations` passes its arguments to `crates/js/tests/benches/mutations`. That
+//! benchmark isn't part of `cargo xtask test`, because it takes hours.
 
 use std::path::Path;
 

@@ -58,6 +58,7 @@ fn build_commands(toolbox: &Toolbox) -> Result<Vec<Command>> {
     for command in &mut builds {
         command.arg("--no-run");
     }
+    builds.push(commands::build_examples_and_js_engine(toolbox)?);
     builds.push(commands::build_untested_tools(toolbox)?);
     Ok(builds)
 }

@@ -75,6 +75,13 @@ pub(crate) fn build_examples(toolbox: &Toolbox, set: Set) -> Result<Command> {
     with_clippy(toolbox, command)
 }
 
+/// Also builds the `js-engine` binary, which `cargo test` skips because its package has no tests.
+pub(super) fn build_examples_and_js_engine(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = build_examples(toolbox, Set::Commands)?;
+    command.arg("--bin=js-engine");
+    Ok(command)
+}
+
 /// Makes a Cargo command compile the workspace with `clippy-driver`, as `cargo clippy` does. This
 /// has no effect unless the pinned version of Clippy is installed.
 fn with_clippy(toolbox: &Toolbox, mut command: Command) -> Result<Command> {
@@ -145,17 +152,13 @@ pub(crate) fn measurement_arguments(name: &str) -> [&str; 5] {
 
 /// Builds the programs that the end-to-end tests start, and returns their `cargo test` command.
 pub(super) fn end_to_end_test(toolbox: &Toolbox) -> Result<Command> {
-    run_command(build_examples(toolbox, Set::Commands)?.arg("--quiet"))?;
+    run_command(build_examples_and_js_engine(toolbox)?.arg("--quiet"))?;
 
-    // Building these test targets also builds `dev-server`, `js-engine`, and `kvorum-no-app`, which
-    // saves `cargo xtask serve` from building them during the tests.
-    let builds = [
-        (Set::Crates, &["--test=server"][..]),
-        (Set::Commands, &["--test=programs", "--test=server"]),
-    ];
-    for (set, targets) in builds {
+    // Building these test targets also builds `dev-server` and `kvorum-no-app`, which saves
+    // `cargo xtask serve` from building them during the tests.
+    for set in [Set::Crates, Set::Commands] {
         let mut build = test(toolbox, set, Compiler::Clippy)?;
-        run_command(build.args(targets).args(["--no-run", "--quiet"]))?;
+        run_command(build.args(["--test=server", "--no-run", "--quiet"]))?;
     }
 
     let mut command = chromium_test(toolbox, &Browser::for_many_pages()?, Set::Commands)?;

@@ -5,7 +5,7 @@
 #[path = "../clock/mod.rs"]
 mod clock;
 mod hunt;
-#[path = "../../tests/mutation/mod.rs"]
+#[path = "../../mutation/mod.rs"]
 mod mutation;
 mod stages;
 mod table;

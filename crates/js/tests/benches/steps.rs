@@ -1,5 +1,5 @@
 //! Measures how the time for one step of `content/programs/raft.js` depends on the length of the
-//! log. Run it with `cargo bench -p kvorum-js --bench steps`.
+//! log. Run it with `cargo bench -p js-tests --bench steps`.
 
 use std::time::Instant;
 
@@ -27,7 +27,7 @@ fn record_steps(log_length: usize) -> Vec<ProgramStep> {
     let mut run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
     run.cluster_mut().be_quiet();
 
-    let source = Source::new(include_str!("../../../content/programs/raft.js"));
+    let source = Source::new(include_str!("../../../../content/programs/raft.js"));
     let workload = Workload {
         clients: 4,
         keys: 3,

@@ -1,11 +1,11 @@
 //! Measures how long it takes to find and shrink a counterexample for each mistake in
 //! `content/programs/mistakes.json`.
 //!
-//! Run `cargo bench -p kvorum-js --bench mistakes`, optionally followed by part of a mistake's
+//! Run `cargo bench -p js-tests --bench mistakes`, optionally followed by part of a mistake's
 //! name.
 
 mod clock;
-#[path = "../tests/programs/raft/mistakes.rs"]
+#[path = "../programs/raft/mistakes.rs"]
 #[expect(dead_code, reason = "the benchmark doesn't use the tests' known seeds")]
 mod mistakes;
 
