@@ -30,8 +30,6 @@ const FRAME_CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starti
 struct Version<'a> {
     /// Runs commands in this version's checkout.
     toolbox: &'a Toolbox,
-    /// Runs commands in the current checkout, whose tests drive both apps.
-    driver: &'a Toolbox,
     /// The results so far. A name can appear in several reports, once for each round.
     reports: Vec<Report>,
 }
@@ -45,11 +43,8 @@ pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> 
     let checkout = steps.run(&format!("check out {revision}"), || check_out(&current, revision))?;
     let baseline = current.with_root(checkout);
 
-    let mut versions = [&baseline, &current].map(|toolbox| Version {
-        toolbox,
-        driver: &current,
-        reports: Vec::new(),
-    });
+    let mut versions =
+        [&baseline, &current].map(|toolbox| Version { toolbox, reports: Vec::new() });
     let mut sizes = Vec::new();
     for (version, title) in versions.iter().zip([revision, "the current version"]) {
         sizes.push(steps.run(&format!("build {title}"), || build_app(&current, version.toolbox))?);
@@ -57,7 +52,7 @@ pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> 
 
     for round in 1..=ROUNDS {
         steps.run(&format!("benchmark both versions, round {round} of {ROUNDS}"), || {
-            measure_round(&mut versions, &browser, round, is_app_only)
+            measure_round(&current, &mut versions, &browser, round, is_app_only)
         })?;
     }
     steps.finish();
@@ -76,6 +71,7 @@ pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> 
 /// Adds one round's report to each version. The versions take turns at each measurement, so that a
 /// change in the machine's speed affects them both.
 fn measure_round(
+    current: &Toolbox,
     versions: &mut [Version; 2],
     browser: &Browser,
     round: usize,
@@ -90,7 +86,7 @@ fn measure_round(
 
     for (case, _) in FRAME_CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
         for (version, report) in versions.iter().zip(&mut reports) {
-            report.extend(measure_frames(version, browser, case)?);
+            report.extend(measure_frames(current, version, browser, case)?);
         }
     }
 
@@ -132,9 +128,14 @@ fn native_speed(version: &Toolbox) -> Result<Report> {
     simulation_speed(command)
 }
 
-/// Runs one of [`FRAME_CASES`] on a version's compressed app.
-fn measure_frames(version: &Version, browser: &Browser, case: &str) -> Result<Report> {
-    let mut command = browser_measurement(version.driver, browser, "frames")?;
+/// Runs one of [`FRAME_CASES`] on a version's compressed app, with the current version's tests.
+fn measure_frames(
+    current: &Toolbox,
+    version: &Version,
+    browser: &Browser,
+    case: &str,
+) -> Result<Report> {
+    let mut command = browser_measurement(current, browser, "frames")?;
     command.env("KVORUM_DIST", version.toolbox.root().join(COMPRESSED_FOLDER));
     run_benchmark(command.env("KVORUM_CASE", case))
 }
