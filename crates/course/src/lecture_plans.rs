@@ -25,11 +25,7 @@ impl LecturePlan {
 
     pub fn assignment(&self) -> Assignment {
         let parts = self.homework.iter().filter_map(|id| Slug::new(id)).map(Part::Known);
-        Assignment {
-            title: self.homework_title.to_string(),
-            parts: parts.collect(),
-            ..Assignment::default()
-        }
+        Assignment::new(self.homework_title.to_string(), parts.collect())
     }
 }
 
@@ -129,7 +125,7 @@ pub const LECTURE_PLANS: &[LecturePlan] = &[
             part(42, "lingering-lock", "This challenge is the first part of your homework."),
             part(44, "missing-money", "This challenge is the second part of your homework."),
         ],
-        homework_title: "Key-value store homework",
+        homework_title: "Store homework",
         homework: &["lingering-lock", "missing-money"],
     },
 ];
@@ -162,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn the_homework_of_a_plan_is_a_valid_assignment_with_a_short_link() {
+    fn the_homework_of_a_plan_is_a_locked_assignment_with_a_short_link() {
         for plan in LECTURE_PLANS {
             assert!(
                 plan.homework.iter().all(|id| Entry::named(id).is_some_and(Entry::is_challenge))
@@ -170,7 +166,10 @@ mod tests {
 
             let link = plan.assignment().to_fragment();
             assert!(link.len() < 160, "{link}");
-            assert_eq!(Assignment::parse(&link).unwrap().parts.len(), plan.homework.len());
+
+            let assignment = Assignment::parse(&link).unwrap();
+            assert_eq!(assignment.parts.len(), plan.homework.len());
+            assert!(assignment.locks_solutions);
         }
     }
 }

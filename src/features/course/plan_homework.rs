@@ -48,8 +48,7 @@ pub(crate) fn PlanHomeworkDialog(props: &Props) -> Html {
                 {on_close}
             >
                 <p>
-                    { format!("Solve the challenges {}. ", titles.join(" and ")) }
-                    { "You can open them with this link, or find them under Lessons." }
+                    { format!("Open this link, and solve the challenges {}.", titles.join(" and ")) }
                 </p>
                 <Link
                     id="homework-link"
