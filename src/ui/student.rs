@@ -11,6 +11,7 @@ use kvorum_course::{Record, RecordStorage, RecordUpdate, Records, StorageProblem
 use yew::{Html, hook, html, use_effect_with};
 
 use crate::browser::{dom, storage};
+use crate::model::run::saving::StorageEvent;
 use crate::model::startup::StorageKey;
 use crate::model::student::StudentEvent;
 use crate::ui::session::Session;
@@ -52,7 +53,10 @@ impl RecordStorage for BrowserStorage {
 /// send events, because their effects may need the records too.
 pub(crate) fn with_records<T>(session: &Session, access: impl FnOnce(&mut Records) -> T) -> T {
     let (result, problem) = RECORDS.with_borrow_mut(|records| {
-        let records = records.get_or_insert_with(|| Records::new(Box::new(BrowserStorage)));
+        let records = records.get_or_insert_with(|| {
+            follow_deletion_in_other_tabs(session.clone());
+            Records::new(Box::new(BrowserStorage))
+        });
         (access(records), records.take_problem())
     });
 
@@ -62,6 +66,17 @@ pub(crate) fn with_records<T>(session: &Session, access: impl FnOnce(&mut Record
         session.show_problem(describe(problem));
     }
     result
+}
+
+/// A tab that kept its tasks open would show the deleted work, and save it again.
+fn follow_deletion_in_other_tabs(session: Session) {
+    let Some(window) = dom::window() else { return };
+    let listener = EventListener::new(&window, "storage", move |_| {
+        if let Some(previous) = with_records(&session, Records::take_emptied) {
+            send_deletion(&session, previous);
+        }
+    });
+    listener.forget();
 }
 
 fn describe(problem: StorageProblem) -> &'static str {
@@ -112,6 +127,16 @@ pub(crate) fn use_results_of_other_tabs(session: &Session) {
 /// Tells the model that the tab now belongs to another student than the one in `previous`.
 pub(crate) fn send_change_of_student(session: &Session, previous: Rc<Record>) {
     session.send(StudentEvent::Changed { previous });
+}
+
+/// Has the model close the tasks and delete the saved runs of a record that's been emptied.
+#[inline(never)]
+pub(crate) fn send_deletion(session: &Session, previous: Rc<Record>) {
+    let runs = with_records(session, |records| records.abandoned_runs(&previous));
+
+    // Closing the student's tasks saves their run once more, so that has to come first.
+    send_change_of_student(session, previous);
+    session.send(StorageEvent::Delete(runs));
 }
 
 /// Says who is working, at the end of a line that describes their task.

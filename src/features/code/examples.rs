@@ -61,7 +61,7 @@ pub(super) fn program_name(text: &str) -> String {
 }
 
 /// The exercise whose starter code has the same first line as the program.
-fn exercise_of(text: &str) -> Option<&'static Exercise> {
+pub(super) fn exercise_of(text: &str) -> Option<&'static Exercise> {
     let first_line = text.lines().next()?;
     // The title is checked first because it's cheap, and this runs on every keystroke.
     EXERCISES.iter().find(|exercise| {

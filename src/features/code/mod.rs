@@ -5,7 +5,6 @@
 
 pub(crate) mod consent;
 mod controls;
-mod drafts;
 mod editor;
 mod examples;
 mod exercise;

@@ -12,8 +12,8 @@ use yew::{
 use crate::browser::clock;
 use crate::browser::download::download;
 use crate::features::code::controls::{select_option, toolbar_button};
-use crate::features::code::drafts::Draft;
 use crate::features::code::examples;
+use crate::features::programs::drafts::Draft;
 use crate::features::runs::share::open_file_button;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
@@ -128,7 +128,7 @@ struct DialogProps {
 #[component]
 fn OpenProgramDialog(props: &DialogProps) -> Html {
     // The list is read once, so that a deleted draft keeps its row.
-    let drafts = use_memo((), |()| Draft::load_all());
+    let drafts = use_memo((), |()| Draft::load_all(&props.session));
     let on_choose =
         callback((props.on_open.clone(), props.on_close.clone()), |(on_open, on_close), text| {
             on_open.emit(text);

@@ -1,5 +1,6 @@
 //! Loads and runs the programs that nodes can run instead of the built-in Raft.
 
+pub(crate) mod drafts;
 pub(crate) mod lab_follower;
 pub(crate) mod module_runs;
 pub(crate) mod program_loader;

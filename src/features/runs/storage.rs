@@ -10,7 +10,7 @@ use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::task;
+use crate::browser::{storage, task};
 use crate::features::runs::backup;
 use crate::features::runs::run_store::{DeletedRecord, RunStore, StorageError, StoreEntry};
 use crate::model::Event;
@@ -21,6 +21,9 @@ use crate::ui::session::Session;
 use crate::ui::student;
 
 const OPEN_POLL_INTERVAL_MS: u32 = 100;
+
+/// Local storage has this key once the runs of earlier releases have been given to their students.
+const OWNERS_FOUND_KEY: &str = "kvorum-run-owners-found";
 
 /// A handle to the saved runs. Clones share one database connection.
 #[derive(Clone, PartialEq)]
@@ -64,6 +67,11 @@ impl Storage {
                 self.session.send(StorageEvent::Found(found));
             } else if let Some(store) = store {
                 self.warm_up(&store).await;
+            }
+
+            // A student can leave or start over without ever opening the list.
+            if storage::local_get(OWNERS_FOUND_KEY).is_none() {
+                self.list().await;
             }
         });
     }
@@ -159,11 +167,20 @@ impl Storage {
     /// Like [`Self::list_all`], but without the runs that other students made for their tasks.
     pub(super) async fn list(&self) -> Option<Vec<StoreEntry>> {
         let mut entries = self.list_all().await?;
+        if entries.is_empty() {
+            return Some(entries);
+        }
+
         student::with_records(&self.session, |records| {
+            let runs = entries.iter().filter_map(|entry| entry.run.as_ref());
+            let runs: Vec<(&str, &str)> = runs.map(|run| (&*run.line, &*run.text)).collect();
+            records.find_owners_of_runs(&runs);
+
             entries.retain(|entry| {
                 entry.run.as_ref().is_none_or(|run| records.may_see_run(&run.line))
             });
         });
+        storage::local_set(OWNERS_FOUND_KEY, "");
         Some(entries)
     }
 

@@ -171,7 +171,8 @@ fn deleting_a_students_work_deletes_the_runs_of_their_tasks_and_no_others() {
     let mut tab = tab_after_solving_and_leaving();
 
     let previous = tab.records.current();
-    let runs = tab.records.delete();
+    tab.records.delete();
+    let runs = tab.records.abandoned_runs(&previous);
     tab.send(StudentEvent::Changed { previous });
     tab.send(StorageEvent::Delete(runs));
     tab.settle();

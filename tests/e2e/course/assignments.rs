@@ -109,7 +109,7 @@ fn answers_in(file: &str) -> Vec<SubmittedWork> {
     answers
 }
 
-async fn change_student(page: &Page, name: &str) -> Outcome {
+pub(super) async fn change_student(page: &Page, name: &str) -> Outcome {
     page.click("button", "Change student…").await?;
     page.wait_for_focus("textbox", "Your name").await?;
     page.fill("Your name", name).await?;

@@ -6,13 +6,15 @@ use driver::states::{RUN_TESTS_LABEL, exercise_submission, submission_link};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{Assignment, EXERCISES, ExerciseProgram, Part, SubmittedWork};
 use kvorum_determinism::text::counts::counted;
+use kvorum_script::examples::EXAMPLES;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 use test_support::sweep;
 use thirtyfour::Key;
 
+use super::assignments::change_student;
 use super::grading::cli_grades;
-use super::homework::{choose_file, wait_for_link};
+use super::homework::{choose_file, open_from_lessons_dialog, sign_work, wait_for_link};
 use crate::code::{HANGING_PROGRAM, assert_fits_all_screens};
 use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, download_file};
@@ -75,6 +77,38 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
             page.wait_for_program(&student_program).await?;
             page.click("button", "Exit").await?;
             page.find("button", "Find a counterexample").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_program_that_is_edited_after_its_exercise_stays_its_students_own() -> Outcome {
+    const STORED_TEXT: &str = "return JSON.stringify(localStorage)";
+    let program = |comment: &str| format!("{}// {comment}\n", EXERCISES[0].solution());
+
+    Window::LAPTOP
+        .open("?seed=5&stage=1", async |page| {
+            page.paste_program(&program("First version")).await?;
+            page.click("button", "Exit").await?;
+            page.find("button", "Find a counterexample").await?;
+            page.paste_program(&program("Second version")).await?;
+            open_from_lessons_dialog(page, "Progress as a file").await?;
+            sign_work(page, "Ada").await?;
+
+            // Ben's editor opens the newest draft that he may see.
+            change_student(page, "Ben").await?;
+            page.wait_for_program(EXAMPLES[0].text).await?;
+
+            page.click("button", "Change student…").await?;
+            page.click("button", "Continue as Ada").await?;
+            page.wait_for_program(&program("Second version")).await?;
+
+            page.click("button", "Start over…").await?;
+            page.click("button", "Delete progress").await?;
+            page.wait_for_program(EXAMPLES[0].text).await?;
+            assert!(!page.run_js(STORED_TEXT).await?.to_string().contains("Second version"));
             Ok(())
         })
         .await

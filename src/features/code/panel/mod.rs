@@ -16,17 +16,19 @@ use kvorum_sim::program::{Failure, Source, engine};
 use yew::{Component, Context, Html, html};
 
 use crate::browser::{dom, focus};
-use crate::features::code::drafts::Draft;
 use crate::features::code::editor::{self, Editor};
+use crate::features::code::examples::exercise_of;
 use crate::features::code::exercise::{ExerciseMessage, ExerciseState, restore_usual_speed};
 use crate::features::code::props::Props;
 use crate::features::code::wrong_step::WrongStepCache;
+use crate::features::programs::drafts::Draft;
 use crate::model::LoadState;
 use crate::model::editor::EditorEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::run::programs::ProgramEvent;
 use crate::model::student::StudentEvent;
 use crate::ui::session::Session;
+use crate::ui::student;
 
 /// How long after the last keystroke the program runs.
 const DEBOUNCE_MS: u32 = 350;
@@ -105,8 +107,9 @@ impl Component for CodePanel {
         ctx.props().on_sync.replace(ctx.link().callback(|()| Message::Sync));
         ctx.link().send_message(Message::Load);
 
-        let newest_draft = Draft::load_all().into_iter().next();
-        let draft = newest_draft.unwrap_or_else(|| Draft::open(EXAMPLES[0].text));
+        let session = &ctx.props().session;
+        let newest_draft = Draft::load_all(session).into_iter().next();
+        let draft = newest_draft.unwrap_or_else(|| Draft::open(EXAMPLES[0].text, session));
         Self { draft, ..Self::default() }
     }
 
@@ -135,7 +138,7 @@ impl Component for CodePanel {
                 self.run_draft(session, None);
             }
             Message::Open(text) => {
-                self.show_draft(Draft::open(&text));
+                self.show_draft(Draft::open(&text, session));
                 self.save_exercise(ctx);
                 self.check_and_auto_run(session);
             }
@@ -229,19 +232,31 @@ impl CodePanel {
 
     /// Saves the text right away, but waits for a pause in typing before running it.
     fn on_typed(&mut self, ctx: &Context<Self>, text: String) {
-        // Everyone who uses the browser can open its drafts, so an exercise doesn't leave any.
+        let session = &ctx.props().session;
         let is_saved = if self.exercise.is_some() {
             self.draft.text = text;
             self.save_exercise(ctx)
         } else {
-            self.draft.edit(text);
-            self.draft.save()
+            self.draft.edit(text, session);
+            self.mark_draft_if_for_exercise(session);
+            self.draft.save(session)
         };
         self.has_save_failed = !is_saved;
 
         let link = ctx.link().clone();
         let on_pause = move || link.send_message(Message::TypingPaused);
         self.debounce = Some(Timeout::new(DEBOUNCE_MS, on_pause));
+    }
+
+    /// A student's program stays theirs after they leave its exercise, or open it from a file.
+    fn mark_draft_if_for_exercise(&mut self, session: &Session) {
+        let text = &self.draft.text;
+        if self.exercise.is_some()
+            || exercise_of(text).is_some()
+            || student::record(session).has_program(text)
+        {
+            self.draft.is_for_exercise = true;
+        }
     }
 
     /// Passes the edited text to the exercise, if any. Returns `false` if it couldn't be saved.
@@ -336,6 +351,7 @@ impl CodePanel {
     /// Leaves the current exercise, and starts the named one, if any, on a new, paused cluster.
     fn switch_exercise(&mut self, props: &Props, name: Option<String>) {
         let Props { session, pool, .. } = props;
+        self.mark_draft_if_for_exercise(session);
         let was_in_exercise = self.exercise.take().is_some();
         let resumes_exercise = self.synced_run.is_none() && session.state().startup.is_reload;
         self.synced_exercise_name = name.clone();
@@ -352,7 +368,7 @@ impl CodePanel {
         self.nodes = Vec::new();
         self.shelved_draft = None;
 
-        self.show_draft(Draft::open(&text));
+        self.show_draft(Draft::open(&text, session));
         self.check_draft(session);
         self.run_draft(session, Some(ClusterConfig { nodes: exercise.nodes(), seed: 1 }));
 
@@ -398,7 +414,8 @@ impl CodePanel {
             self.save_exercise(ctx);
         }
 
-        if self.exercise.is_some() && has_program {
+        self.mark_draft_if_for_exercise(session);
+        if self.draft.is_for_exercise && has_program {
             session.send(StudentEvent::RunsExercise);
         }
     }
@@ -415,12 +432,12 @@ impl CodePanel {
 
         // After a reload, the saved draft can be newer than the saved run.
         let may_be_reload = is_first_sync && !session.state().shows_shared();
-        let newer_draft = Draft::load_all()
+        let newer_draft = Draft::load_all(session)
             .into_iter()
             .find(|draft| may_be_reload && draft.continues_from(&source));
         let shelved = self.shelved_draft.take_if(|shelved| shelved.running_source == source);
         let draft = newer_draft.or(shelved.map(|shelved| shelved.draft));
-        self.show_draft(draft.unwrap_or_else(|| Draft::open(source.text())));
+        self.show_draft(draft.unwrap_or_else(|| Draft::open(source.text(), session)));
 
         self.draft.record_version(&source);
         if !self.is_draft_running() {

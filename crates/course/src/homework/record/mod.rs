@@ -8,6 +8,7 @@
 mod migration;
 mod practice;
 mod programs;
+mod runs;
 pub(crate) mod sign_in;
 pub(crate) mod store;
 #[cfg(test)]
@@ -39,6 +40,9 @@ pub struct Record {
     /// The names that the student has corrected, which their older progress files still have.
     #[serde(default, skip_serializing_if = "is_default")]
     former_names: Vec<String>,
+    /// Whether this is only what a corrected name left behind, which nobody has used since.
+    #[serde(default, skip_serializing_if = "is_default")]
+    is_copy: bool,
     #[serde(flatten)]
     pub progress: Progress,
     /// The number of hints that the student has ever taken in each challenge and exercise.
@@ -54,7 +58,7 @@ pub struct Record {
     responses: PracticeResponses,
     #[serde(default, skip_serializing_if = "is_default")]
     practice: PracticeResults,
-    /// The lineages of the saved runs that the student made for a challenge or an exercise.
+    /// The lineages of the saved runs and drafts that the student made for a task.
     #[serde(default, skip_serializing_if = "is_default")]
     runs: Vec<String>,
 }
@@ -122,8 +126,14 @@ impl Record {
 
     /// Whether the record holds anything other than names.
     pub fn has_work(&self) -> bool {
+        let name = self.name.clone();
         let former_names = self.former_names.clone();
-        *self != Self { name: self.name.clone(), former_names, ..Self::default() }
+        *self != Self { name, former_names, is_copy: self.is_copy, ..Self::default() }
+    }
+
+    /// Whether this is a copy that `owner` left behind when they corrected their name.
+    fn is_copy_of(&self, owner: &Self) -> bool {
+        self.is_copy && owner.was_called(&self.name)
     }
 
     fn was_called(&self, name: &str) -> bool {
@@ -146,11 +156,6 @@ impl Record {
         self.add_former_name(&old_name);
     }
 
-    /// Whether the student made the saved run with this lineage for one of their tasks.
-    pub fn has_run(&self, lineage: &str) -> bool {
-        self.runs.iter().any(|run| run == lineage)
-    }
-
     /// Records what the student did. Applying an update twice has no further effect.
     pub fn apply(&mut self, update: RecordUpdate) {
         match update {
@@ -160,7 +165,7 @@ impl Record {
             RecordUpdate::AnsweredQuiz(lesson, results) => self.add_quiz_results(&lesson, &results),
             RecordUpdate::TookHelp(task, help) => self.add_help(&task, help),
             RecordUpdate::SolvedChallenge(answer, solved) => self.add_solution(*answer, solved),
-            RecordUpdate::WorkedOnRun(lineage) => add_missing(&mut self.runs, &[lineage]),
+            RecordUpdate::WorkedOnRun(lineage) => self.add_run(&lineage),
             RecordUpdate::Practiced { problem, is_correct } => {
                 self.practice.0.record(problem, is_correct);
             }

@@ -1,5 +1,7 @@
 //! A student's programs for the exercises.
 
+use kvorum_script::examples::EXAMPLES;
+use kvorum_sim::program::Source;
 use serde::{Deserialize, Serialize};
 
 use crate::exercises::{Exercise, ExerciseProgram};
@@ -43,6 +45,20 @@ impl Record {
     /// The student's program for an exercise, unless they haven't changed the starter code.
     pub fn program(&self, exercise: &Exercise) -> Option<&str> {
         self.programs.get(&exercise.slug())?.text.as_deref()
+    }
+
+    /// Whether this text is one of the versions that the student has kept for any exercise. An
+    /// example is everyone's, even if they pasted it into an exercise.
+    pub fn has_program(&self, text: &str) -> bool {
+        if EXAMPLES.iter().any(|example| example.text == text) {
+            return false;
+        }
+
+        let digest = Source::new(text).digest().0;
+        self.programs.values().any(|saved| {
+            let mut versions = saved.text.iter().chain(&saved.other_versions);
+            saved.passed.contains(&digest) || versions.any(|version| version == text)
+        })
     }
 
     pub fn save_program(&mut self, exercise: &Exercise, text: &str) {

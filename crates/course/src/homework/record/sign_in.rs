@@ -16,6 +16,7 @@ pub struct SignIn {
     name: String,
     purpose: Purpose,
     is_same_student: Option<bool>,
+    owns_copy: Option<bool>,
     owns_work: Option<bool>,
 }
 
@@ -31,6 +32,8 @@ enum Purpose {
 pub enum SignInQuestion {
     /// Are you the student whom this browser knows as `other`?
     SameStudent { name: String, other: String },
+    /// Did you do the work that had your name before `other` changed it to theirs?
+    RenamedWork { name: String, other: String },
     /// Is the work without a name yours?
     UnnamedWork { name: String },
     /// Is the work of the tab's student yours? If `has_record`, it would join your other work.
@@ -55,13 +58,15 @@ impl SignIn {
     }
 
     fn new(name: &str, purpose: Purpose) -> Self {
-        Self { name: name.trim().to_string(), purpose, is_same_student: None, owns_work: None }
+        let name = name.trim().to_string();
+        Self { name, purpose, is_same_student: None, owns_copy: None, owns_work: None }
     }
 
     #[must_use]
     pub fn with_answer(self, question: &SignInQuestion, is_yes: bool) -> Self {
         match question {
             SignInQuestion::SameStudent { .. } => Self { is_same_student: Some(is_yes), ..self },
+            SignInQuestion::RenamedWork { .. } => Self { owns_copy: Some(is_yes), ..self },
             SignInQuestion::UnnamedWork { .. } | SignInQuestion::NamedWork { .. } => {
                 Self { owns_work: Some(is_yes), ..self }
             }
@@ -83,6 +88,7 @@ impl Records {
         let before = self.current();
         let mut name = request.name.clone();
         let mut namesake = None;
+        let mut namesakes_copy = None;
 
         if self.is_own_file(request) {
             name.clone_from(&before.name);
@@ -90,7 +96,10 @@ impl Records {
             match request.is_same_student {
                 None => return Err(SignInQuestion::SameStudent { name, other }),
                 Some(true) => name = other,
-                Some(false) => namesake = Some(id),
+                Some(false) => {
+                    namesake = Some(id);
+                    namesakes_copy = self.disowned_copy(request, other)?;
+                }
             }
         }
         let keeps_work = self.keeps_work(request, &name)?;
@@ -98,6 +107,9 @@ impl Records {
         // From now on, the name stands for this student rather than for the one who once used it.
         if let Some(id) = namesake {
             self.write(id, |record| record.remove_former_name(&name));
+        }
+        if let Some(id) = namesakes_copy {
+            self.write(id, |copy| *copy = Record::default());
         }
 
         let has_changed = if keeps_work {
@@ -142,6 +154,23 @@ impl Records {
         let similar = students.iter().find(|(_, record)| record.has_work() && resembles(record));
         let (id, record) = if is_new_here { renamed.or(similar) } else { renamed }?;
         Some((*id, record.name.clone()))
+    }
+
+    /// Finds the copy that `other` left under the requested name, unless it's the user's own work.
+    fn disowned_copy(
+        &mut self,
+        request: &SignIn,
+        other: String,
+    ) -> Result<Option<RecordId>, SignInQuestion> {
+        let Some(id) = self.find(&request.name) else { return Ok(None) };
+        let record = self.read(id);
+        if !record.is_copy || !record.has_work() {
+            return Ok(None);
+        }
+
+        let question = SignInQuestion::RenamedWork { name: request.name.clone(), other };
+        let is_own = request.owns_copy.ok_or(question)?;
+        Ok((!is_own).then_some(id))
     }
 
     /// Whether the tab's work goes to the student called `name`.

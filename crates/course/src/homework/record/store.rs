@@ -84,11 +84,13 @@ pub struct Records {
     student: Option<RecordId>,
     loaded: BTreeMap<RecordId, Loaded>,
     problem: Option<StorageProblem>,
+    /// What the tab's record held before another tab emptied it.
+    emptied: Option<Rc<Record>>,
 }
 
 impl Records {
     pub fn new(storage: Box<dyn RecordStorage>) -> Self {
-        Self { storage, student: None, loaded: BTreeMap::new(), problem: None }
+        Self { storage, student: None, loaded: BTreeMap::new(), problem: None, emptied: None }
     }
 
     /// The record of the tab's student, including what their other tabs have added.
@@ -108,6 +110,13 @@ impl Records {
         self.problem.take()
     }
 
+    /// If another tab has deleted or moved the work of this tab's student since the last call,
+    /// returns their record as it was.
+    pub fn take_emptied(&mut self) -> Option<Rc<Record>> {
+        self.current();
+        self.emptied.take()
+    }
+
     /// The IDs and names of the other students, sorted by name.
     pub fn others(&mut self) -> Vec<(RecordId, String)> {
         let own_id = self.student();
@@ -119,26 +128,24 @@ impl Records {
 
     /// The records that have a name or any work, except those left behind by a corrected name.
     pub(super) fn students(&mut self) -> Vec<(RecordId, Rc<Record>)> {
-        let all = self.all();
-        let is_corrected = |name: &str| all.iter().any(|(_, record)| record.was_called(name));
-
-        let mut students = all.clone();
-        students.retain(|(_, record)| **record != Record::default() && !is_corrected(&record.name));
+        // Choosing the tab's student migrates any old data.
+        self.student();
+        let mut students = self.all();
+        students.retain(|(_, record)| **record != Record::default() && !record.is_copy);
         students
     }
 
-    /// Whether the tab's student may see the saved run with this lineage. They may unless someone
-    /// else made it for a task.
-    pub fn may_see_run(&mut self, lineage: &str) -> bool {
-        self.current().has_run(lineage) || !self.has_owner(lineage)
-    }
-
-    fn has_owner(&mut self, lineage: &str) -> bool {
-        self.all().iter().any(|(_, record)| record.has_run(lineage))
+    /// The IDs and names of the copies that the tab's student left under their earlier names.
+    pub fn copies(&mut self) -> Vec<(RecordId, String)> {
+        let own = self.current();
+        let copies = self.all().into_iter().filter(|(_, record)| record.is_copy_of(&own));
+        copies.map(|(id, record)| (id, record.name.clone())).collect()
     }
 
     /// Makes this the student of this tab and of new tabs. Other open tabs keep their students.
     pub fn switch_to(&mut self, id: RecordId) {
+        self.write(id, |record| record.is_copy = false);
+        self.emptied = None;
         self.student = Some(id);
         self.storage.set_tab_student(&id.to_text());
         self.storage.set(LATEST_KEY, &id.to_text());
@@ -168,10 +175,14 @@ impl Records {
 
         // An unrelated name may be a classmate's after all, so a copy of the work stays under it.
         if !own.name.is_empty() && own.has_work() && !is_respelling(&own.name, name) {
-            let copy = Record { former_names: Vec::new(), ..Record::clone(&own) };
             let id = self.unused_id(&own.name);
-            self.write(id, |record| *record = copy);
+            self.leave_copy(id, &own);
         }
+    }
+
+    fn leave_copy(&mut self, id: RecordId, original: &Record) {
+        let copy = Record { former_names: Vec::new(), is_copy: true, ..original.clone() };
+        self.write(id, |record| *record = copy);
     }
 
     /// Adds the work of the tab's student to another record, and switches to that one.
@@ -181,19 +192,21 @@ impl Records {
 
         // The old name may be a classmate's after all, so a named record is only ever copied.
         if !own.name.is_empty() {
-            self.change(|record| record.former_names.clear());
+            let own_id = self.student();
+            self.leave_copy(own_id, &own);
         } else if is_saved {
             self.change(|record| *record = Record::default());
         }
         self.switch_to(id);
     }
 
-    /// Deletes the name and all the work of the tab's student. Returns the lineages of their saved
-    /// runs, which the caller has to delete.
-    pub fn delete(&mut self) -> Vec<String> {
-        let mut runs = self.current().runs.clone();
+    /// Deletes the name and all the work of the tab's student, also under their earlier names.
+    /// The caller has to delete their [`Self::abandoned_runs`].
+    pub fn delete(&mut self) {
+        for (id, _) in self.copies() {
+            self.write(id, |copy| *copy = Record::default());
+        }
         self.change(|record| *record = Record::default());
-        runs.retain(|lineage| !self.has_owner(lineage));
 
         // The student's other tabs mustn't end up working for whoever enters a name next.
         let blank = self.unused_id("");
@@ -205,7 +218,6 @@ impl Records {
         if self.storage.get(MIGRATED_KEY) == Some(old_data.digest()) {
             old_data.keys().for_each(|key| self.storage.remove(key));
         }
-        runs
     }
 
     /// The ID of the tab's student. The first call decides who that is.
@@ -276,7 +288,7 @@ impl Records {
         self.find_or_create(name)
     }
 
-    fn all(&mut self) -> Vec<(RecordId, Rc<Record>)> {
+    pub(super) fn all(&mut self) -> Vec<(RecordId, Rc<Record>)> {
         self.ids().into_iter().map(|id| (id, self.read(id))).collect()
     }
 
@@ -329,7 +341,7 @@ impl Records {
     }
 
     /// Returns a record, and parses it again if another tab has changed it.
-    fn read(&mut self, id: RecordId) -> Rc<Record> {
+    pub(super) fn read(&mut self, id: RecordId) -> Rc<Record> {
         let stored_text = self.storage.get(&id.key());
         if let Some(loaded) = self.loaded.get(&id)
             && loaded.stored_text == stored_text
@@ -338,7 +350,12 @@ impl Records {
         }
 
         let mut record = stored_text.as_ref().map(|text| self.parse(id, text)).unwrap_or_default();
-        let unsaved = self.loaded.remove(&id).filter(|loaded| loaded.is_unsaved);
+        let previous = self.loaded.remove(&id);
+        if self.student == Some(id) && stored_text == Some(Record::default().to_text()) {
+            self.emptied = previous.as_ref().map(|loaded| Rc::clone(&loaded.record));
+        }
+
+        let unsaved = previous.filter(|loaded| loaded.is_unsaved);
         if let Some(unsaved) = &unsaved {
             record.merge(&unsaved.record);
             if record.name.is_empty() {
@@ -370,6 +387,11 @@ impl Records {
         let before = self.read(id);
         let mut record = Record::clone(&before);
         change(&mut record);
+
+        // Once another tab has added to a copy, it has work that no other record does.
+        if before.is_copy && record != *before {
+            record.is_copy = false;
+        }
 
         let Some(loaded) = self.loaded.get_mut(&id) else { return false };
         if record == *before && !loaded.is_unsaved {

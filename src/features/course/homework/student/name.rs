@@ -225,11 +225,13 @@ impl NameField {
     /// Asks whose work this is. Only the student knows whether it's a classmate's.
     fn question(&self, question: &SignInQuestion, request: &SignIn) -> Html {
         let record = &self.student.record;
+        // As a key, the text keeps a second question from reusing the first one's focused button.
+        let text = question_text(question, record.name());
         let (yes, no) = match question {
             SignInQuestion::SameStudent { .. } => ("Yes, that's me", "No, that's someone else"),
-            SignInQuestion::UnnamedWork { .. } | SignInQuestion::NamedWork { .. } => {
-                ("Yes, it's my work", "No, it's someone else's")
-            }
+            SignInQuestion::RenamedWork { .. }
+            | SignInQuestion::UnnamedWork { .. }
+            | SignInQuestion::NamedWork { .. } => ("Yes, it's my work", "No, it's someone else's"),
         };
         let answer_button = |label: &str, is_yes: bool| {
             let request = request.clone().with_answer(question, is_yes);
@@ -240,14 +242,14 @@ impl NameField {
 
         html! {
             <div
-                key="question"
+                key={text.clone()}
                 class="message-box stack"
                 data-tone="warning"
                 role="group"
                 aria-labelledby="whose-work"
                 tabindex="-1"
             >
-                <p id="whose-work">{ question_text(question, record.name()) }</p>
+                <p id="whose-work">{ text.clone() }</p>
                 if let SignInQuestion::NamedWork { name, .. } = question && has_set_under_other_name(record, name) {
                     <p>
                         { "Your teacher will see the name that you started your practice set \
@@ -276,6 +278,10 @@ fn question_text(question: &SignInQuestion, current_name: &str) -> String {
         SignInQuestion::SameStudent { name, other } => {
             format!("This browser has work under the name “{other}”. Is that you, {name}?")
         }
+        SignInQuestion::RenamedWork { name, other } => format!(
+            "Someone worked here as “{name}” before that name was changed to “{other}”. Is that \
+             earlier work yours?"
+        ),
         SignInQuestion::UnnamedWork { name } => {
             format!("This browser has work that was done without a name. Is it yours, {name}?")
         }

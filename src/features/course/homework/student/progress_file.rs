@@ -9,9 +9,10 @@ use crate::features::course::contents::count_finished_lessons;
 use crate::features::course::homework::form::file_name;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::use_name_field;
+use crate::features::programs::drafts::Draft;
 use crate::model::Event;
-use crate::model::run::saving::StorageEvent;
 use crate::model::startup::StorageKey;
+use crate::ui::session::Session;
 use crate::ui::student;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, toggle};
@@ -51,12 +52,7 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
     );
     let on_delete =
         callback((captured, is_confirming.setter()), |((session, status), is_confirming), _| {
-            let previous = student::record(session);
-            let runs = student::with_records(session, Records::delete);
-            // Closing the student's tasks saves their run once more, so that has to come first.
-            student::send_change_of_student(session, previous);
-            session.send(StorageEvent::Delete(runs));
-            session.send(Event::Store(StorageKey::Name, String::new()));
+            delete_work(session);
             is_confirming.set(false);
             status.set("Your progress has been reset.".to_string());
         });
@@ -91,9 +87,13 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
                     { "Start over…" }
                 </button>
             </div>
-            if *is_confirming { { delete_confirmation(on_delete, toggle(&is_confirming)) } }
+            if *is_confirming {
+                { delete_confirmation(&props.session, on_delete, toggle(&is_confirming)) }
+            }
             { status_line(&status) }
-            <div class="dialog-foot">
+            <div
+                class="dialog-foot"
+            >
                 { text_file_button("Load from a file…", MAX_FILE_BYTES, on_file) }
                 <button type="button" class="button primary" onclick={on_save}>
                     { "Save progress as a file" }
@@ -103,13 +103,44 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
     }
 }
 
-fn delete_confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseEvent>) -> Html {
+/// Deletes the student's record, along with the runs and drafts that it lists.
+fn delete_work(session: &Session) {
+    let drafts = Draft::load_all(session);
+    let previous = student::record(session);
+    let lineages = student::with_records(session, |records| {
+        records.delete();
+        records.abandoned_runs(&previous)
+    });
+    for draft in drafts.iter().filter(|draft| lineages.contains(&draft.lineage)) {
+        draft.delete();
+    }
+
+    student::send_deletion(session, previous);
+    session.send(Event::Store(StorageKey::Name, String::new()));
+}
+
+fn delete_confirmation(
+    session: &Session,
+    on_delete: Callback<MouseEvent>,
+    on_keep: Callback<MouseEvent>,
+) -> Html {
+    let copies = student::with_records(session, Records::copies);
+    let earlier_names = copies.into_iter().map(|(_, name)| {
+        html! {
+            <p>
+                { format!("The work under your earlier name, “{name}”, will be deleted too.") }
+            </p>
+        }
+    });
+
     html! {
         <div class="message-box stack" data-tone="fault" role="group" aria-label="Start over?">
             <p>
                 { "Delete your name, progress, solutions, exercise programs, and practice results, \
-                   along with the saved runs of your challenges and exercises? This can't be undone. Other students keep their work." }
+                   along with the saved runs and drafts of your challenges and exercises? This \
+                   can't be undone. Other students keep their work." }
             </p>
+            { for earlier_names }
             <div class="row">
                 <button type="button" class="button" onclick={on_delete}>
                     { "Delete progress" }

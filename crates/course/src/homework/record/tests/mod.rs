@@ -1,4 +1,5 @@
 mod migration;
+mod runs;
 mod sign_in;
 
 use std::cell::{Cell, RefCell};
@@ -102,6 +103,13 @@ fn names_of_others(tab: &mut Records) -> Vec<String> {
 /// Loads a progress file that raises no question, and returns whether the student changed.
 fn load(tab: &mut Records, file: &Record) -> bool {
     tab.sign_in(&SignIn::load_file(file.clone())).unwrap()
+}
+
+/// Starts over, and returns the lineages of the runs that are to be deleted too.
+fn delete(tab: &mut Records) -> Vec<String> {
+    let record = tab.current();
+    tab.delete();
+    tab.abandoned_runs(&record)
 }
 
 fn program(text: &str) -> ExerciseProgram {
@@ -273,17 +281,32 @@ fn correcting_a_typo_renames_the_record_in_every_tab() {
 }
 
 #[test]
-fn taking_a_classmates_work_never_destroys_it() {
-    let mut tab = busy_student(&Browser::default());
-    let adas_record = tab.current();
+fn starting_over_deletes_the_work_under_every_name_that_the_student_has_corrected() {
+    let browser = Browser::default();
+    browser.tab_of("Adaeze Nwosu");
+    let mut tab = busy_student(&browser);
+    tab.change(|record| record.apply(RecordUpdate::WorkedOnRun("solved".into())));
+    tab.set_name("Addie");
+    tab.set_name("Adaeze Nwosu");
 
+    assert_eq!(delete(&mut tab), ["solved"]);
+
+    assert!(!browser.values.borrow().values().any(|text| text.contains("Ada")));
+}
+
+#[test]
+fn starting_over_keeps_what_another_tab_has_since_done_under_the_old_name() {
+    let browser = Browser::default();
+    browser.tab_of("Ben Li");
+    let mut adas_tab = browser.tab_of("Ada");
+    let mut tab = browser.new_tab();
     tab.set_name("Ben Li");
-    assert_eq!(tab.current().answers(), adas_record.answers());
+    solve(&mut adas_tab, 1);
+
+    assert_eq!(names_of_others(&mut tab), ["Ada"]);
     tab.delete();
 
-    assert_eq!(names_of_others(&mut tab), ["Ada Okafor"]);
-    tab.change_student("Ada Okafor");
-    assert_eq!(tab.current(), adas_record);
+    assert_eq!(hints(&mut adas_tab), [1]);
 }
 
 #[test]
@@ -334,6 +357,23 @@ fn a_deleted_students_other_tab_does_not_work_for_the_next_one() {
 }
 
 #[test]
+fn only_a_students_other_tab_learns_that_they_started_over() {
+    let browser = Browser::default();
+    let mut bens_tab = browser.tab_of("Ben Li");
+    let mut other_tab = busy_student(&browser);
+    let adas_record = other_tab.current();
+    let mut tab = browser.new_tab();
+
+    tab.delete();
+
+    assert_eq!(other_tab.take_emptied(), Some(adas_record));
+    assert_eq!(
+        [&mut other_tab, &mut tab, &mut bens_tab].map(Records::take_emptied),
+        [None, None, None]
+    );
+}
+
+#[test]
 fn work_that_did_not_fit_is_kept_in_memory_and_saved_later() {
     let browser = Browser::default();
     let mut tab = browser.tab_of("Ada");
@@ -362,17 +402,4 @@ fn an_unreadable_record_is_reported_and_backed_up() {
 
     assert_eq!(tab.take_problem(), Some(StorageProblem::Unreadable));
     assert_eq!(browser.get(&format!("{key}-unreadable")).as_deref(), Some("{"));
-}
-
-#[test]
-fn a_run_for_a_task_is_hidden_from_other_students_and_deleted_with_its_record() {
-    let browser = Browser::default();
-    let mut ada = browser.tab_of("Ada");
-    ada.change(|record| record.apply(RecordUpdate::WorkedOnRun("solved".into())));
-    let mut ben = browser.tab_of("Ben");
-
-    assert!(ada.may_see_run("solved") && !ben.may_see_run("solved"));
-    assert!(ben.may_see_run("free"));
-    assert_eq!(ben.delete(), [""; 0]);
-    assert_eq!(ada.delete(), ["solved"]);
 }

@@ -130,11 +130,41 @@ fn a_student_whose_work_a_classmate_claimed_gets_it_back() {
     let mut tab = tab_with_work("Ada Okafor");
     tab.set_name("Ben Li");
 
-    sign_in(&mut tab, SignIn::change_student("Ada Okafor"), false);
+    let request = SignIn::change_student("Ada Okafor");
+    let is_ben = tab.sign_in(&request).unwrap_err();
+    sign_in(&mut tab, request.with_answer(&is_ben, false), true);
 
     assert_eq!((tab.current().name(), hints(&mut tab)), ("Ada Okafor", vec![1]));
     tab.change_student("Ben Li");
     assert_eq!(names_of_others(&mut tab), ["Ada Okafor"]);
+    tab.delete();
+    assert_eq!(tab.sign_in(&SignIn::change_student("Ada Okafor")), Ok(true));
+    assert_eq!(hints(&mut tab), [1]);
+}
+
+#[test]
+fn a_new_student_does_not_get_the_work_of_one_who_once_used_their_name() {
+    let mut tab = tab_with_work("Bill");
+    tab.set_name("William Hart");
+
+    sign_in(&mut tab, SignIn::change_student("Bill"), false);
+
+    assert_eq!((tab.current().name(), tab.current().has_work()), ("Bill", false));
+    assert_eq!(tab.sign_in(&SignIn::change_student("William Hart")), Ok(true));
+    assert_eq!(hints(&mut tab), [1]);
+}
+
+#[test]
+fn a_files_former_name_neither_hides_nor_deletes_a_classmate_with_that_name() {
+    let mut at_home = tab_with_work("Bill");
+    at_home.set_name("William Hart");
+    let mut at_school = tab_with_work("Bill");
+
+    sign_in(&mut at_school, file_of(&mut at_home), false);
+
+    assert_eq!(names_of_others(&mut at_school), ["Bill"]);
+    at_school.delete();
+    assert_eq!(names_of_others(&mut at_school), ["Bill"]);
 }
 
 #[test]
