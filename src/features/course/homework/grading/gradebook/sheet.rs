@@ -172,12 +172,15 @@ fn filled_sheet_view(class: &Class, filled: FilledSheet, original_name: &str) ->
             if differing_grades > 0 {
                 { checkbox(format!("Replace {grades}").into(), replaces_grades, &on_replace) }
             }
-            if changed_grades > 0 {
-                <p role="status">{ summary }</p>
-            } else if !is_undecided {
-                { problem_alert(Some("No grades were entered, so there's nothing to upload.")) }
+            // The results depend on the teacher's answer.
+            if !is_undecided {
+                if changed_grades > 0 {
+                    <p role="status">{ summary }</p>
+                } else {
+                    { problem_alert(Some("No grades were entered, so there's nothing to upload.")) }
+                }
+                { for warnings.into_iter().map(warning_box) }
             }
-            { for warnings.into_iter().map(warning_box) }
             <div class="row">
                 <button
                     type="button"
