@@ -193,7 +193,9 @@ async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
         page.fill(&practice_set().title(), "60").await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
 
-        // Later, they start with only the assignment, and then add the submission.
+        // Later, they start with only the assignment, and then add the submission. Chromium
+        // logs an error if a page that nobody has clicked asks before a reload.
+        page.click("button", "Close").await?;
         page.reload().await?;
         open_from_lessons_dialog(page, "Grade submissions").await?;
         choose_file(page, "week-3.txt", &assignment_link("Week 3")).await?;
