@@ -87,11 +87,13 @@ impl AppState {
         self.forget_course();
         self.forget_practice();
         if self.editor.exercise.is_some() {
-            // Ending the preview would bring back the run before it, which may be another task's.
-            self.editor.forget_preview();
             self.select_exercise(None);
-            self.close_editor();
         }
+
+        // Ending the preview would bring back the run before it, which may be another task's.
+        self.editor.forget_preview();
+        // An open editor would run the previous student's draft on the next cluster.
+        self.close_editor();
 
         // Neither the screen, *Undo*, nor a plain URL may show the next student a task's run.
         self.store(StorageKey::OwnRun, None);

@@ -82,6 +82,13 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
         .await
 }
 
+/// Closes the open dialog, and opens the editor.
+async fn assert_editor_opens_with(page: &Page, program: &str) -> Outcome {
+    page.click("button", "Close").await?;
+    page.click("button", "Code").await?;
+    Ok(page.wait_for_program(program).await?)
+}
+
 #[tokio::test]
 #[ignore = "thorough"]
 async fn a_program_that_is_edited_after_its_exercise_stays_its_students_own() -> Outcome {
@@ -99,15 +106,17 @@ async fn a_program_that_is_edited_after_its_exercise_stays_its_students_own() ->
 
             // Ben's editor opens the newest draft that he may see.
             change_student(page, "Ben").await?;
-            page.wait_for_program(EXAMPLES[0].text).await?;
+            assert_editor_opens_with(page, EXAMPLES[0].text).await?;
 
+            open_from_lessons_dialog(page, "Progress as a file").await?;
             page.click("button", "Change student…").await?;
             page.click("button", "Continue as Ada").await?;
-            page.wait_for_program(&program("Second version")).await?;
+            assert_editor_opens_with(page, &program("Second version")).await?;
 
+            open_from_lessons_dialog(page, "Progress as a file").await?;
             page.click("button", "Start over…").await?;
             page.click("button", "Delete progress").await?;
-            page.wait_for_program(EXAMPLES[0].text).await?;
+            assert_editor_opens_with(page, EXAMPLES[0].text).await?;
             assert!(!page.run_js(STORED_TEXT).await?.to_string().contains("Second version"));
             Ok(())
         })
