@@ -115,9 +115,9 @@ impl Playground {
                 end: self.end(),
                 past: self.is_past(),
             },
-            ..cluster::build_view(&run.playback)
+            ..cluster::build_view_with(&run.playback, self.real_clients())
         };
-        if self.has_real_clients() {
+        if !self.real_clients().shown.is_empty() {
             self.show_real_clients(&mut view);
         }
         view
@@ -128,10 +128,15 @@ impl Playground {
         self.context.story.is_some()
     }
 
-    /// The name on the card of a simulated client, even if it was removed recently.
-    pub fn name_on_card(&self, client: MessageEnd) -> Option<&str> {
-        let MessageEnd::Client(number) = client else { return None };
-        self.run().cluster().actor_name(ClientId(number)).map(ActorName::as_str)
+    /// The name on a client's card. A simulated client keeps it for a while after it's removed.
+    pub fn name_on_card(&self, client: MessageEnd) -> Option<String> {
+        match client {
+            MessageEnd::Client(id) => {
+                self.run().cluster().actor_name(ClientId(id)).map(ActorName::to_string)
+            }
+            MessageEnd::Named(number) => self.real_clients().name_of(ClientId::named(number)?),
+            MessageEnd::Node(_) | MessageEnd::You | MessageEnd::Timer => None,
+        }
     }
 
     /// Whether any node is running a custom program instead of the built-in Raft.
@@ -201,7 +206,9 @@ impl Playground {
 
     /// Like [`Playground::sentences`], but without formatting the lines as text.
     pub fn lines(&self, from: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> {
-        self.context.run.playback.event_log.lines(from, self.line_number_offset)
+        let real_clients = self.real_clients();
+        let lines = self.context.run.playback.event_log.lines(from, self.line_number_offset);
+        lines.map(move |line| line.naming(real_clients))
     }
 
     /// The console's lines, starting at number `from` or the oldest one that's still kept.

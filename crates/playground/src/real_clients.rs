@@ -9,8 +9,10 @@ use std::collections::VecDeque;
 use kvorum_raft::store::ClientId;
 use kvorum_script::{KeyHold, RealClient, RequestState};
 
-use crate::projection::log_list::log_list;
-use crate::view::{ActivityView, BeliefView, ClientView, HeldKey, RowOutcome, Tone, View};
+use crate::history::RealClients;
+use crate::history::run::ShownRun;
+use crate::view::labels::key_label;
+use crate::view::{ActivityView, BeliefView, ClientView, HeldKey, LifetimeView, Tone, View};
 use crate::{Playground, RunId};
 
 const MAX_REPORTS: usize = 1_000;
@@ -28,6 +30,26 @@ struct Report {
     /// How many actions the branch had when the report arrived.
     action_count: usize,
     clients: Vec<RealClient>,
+}
+
+impl Reports {
+    fn latest(&self) -> &[RealClient] {
+        self.recent.back().map_or(&[], |report| &report.clients)
+    }
+
+    /// The programs at the instant that `run` is showing.
+    pub(crate) fn at<'a>(&'a self, run: &'a ShownRun) -> RealClients<'a> {
+        let latest = self.latest();
+        let done = run.playback.done;
+
+        let shown = if done == run.history().recording.actions.len() {
+            latest
+        } else {
+            let report = self.recent.iter().rfind(|report| report.action_count <= done);
+            report.map_or(&[][..], |report| &report.clients)
+        };
+        RealClients { shown, latest, playback: Some(&run.playback) }
+    }
 }
 
 impl Playground {
@@ -55,89 +77,70 @@ impl Playground {
         reports.recent.push_back(Report { action_count, clients: clients.to_vec() });
         if has_changed {
             self.revision += 1;
+            self.director.forget_situation();
         }
     }
 
     /// The real programs as they were last reported.
     pub fn latest_real_clients(&self) -> &[RealClient] {
-        self.real_clients.recent.back().map_or(&[], |report| &report.clients)
+        self.real_clients.latest()
     }
 
-    /// The real programs as they were at the instant that's shown.
-    pub fn real_clients(&self) -> &[RealClient] {
-        let done = self.spot().position.done;
-        if done == self.recording().actions.len() {
-            return self.latest_real_clients();
-        }
-
-        let report = self.real_clients.recent.iter().rfind(|report| report.action_count <= done);
-        report.map_or(&[], |report| &report.clients)
+    /// The real programs at the instant that's shown.
+    pub fn real_clients(&self) -> RealClients<'_> {
+        self.real_clients.at(&self.context.run)
     }
 
-    /// Whether any of the recent reports has a program.
-    pub(crate) fn has_real_clients(&self) -> bool {
-        self.real_clients.recent.iter().any(|report| !report.clients.is_empty())
-    }
-
+    /// Adds the programs' cards, and keeps the log list from crediting them with others' entries.
     /// This isn't inlined, so that it stays out of the app's first download.
     #[inline(never)]
     pub(crate) fn show_real_clients(&self, view: &mut View) {
-        let clients = self.real_clients();
-        if !clients.is_empty() && view.log_list.is_none() {
-            view.log_list = log_list(&self.context.run.playback);
+        let real_clients = self.real_clients();
+        let mut clients = real_clients.shown.to_vec();
+        for client in &mut clients {
+            client.name = real_clients.name(client);
+
+            // A report can be slightly ahead of the picture, or behind it.
+            let Some((applied, store)) = self.cluster().latest_store() else { continue };
+            for hold in client.holds.iter_mut().filter(|hold| hold.revision.0 <= applied.get()) {
+                hold.is_lost = store.revision_of(&hold.key) != hold.revision;
+            }
         }
-        add_to_view(clients, view);
+        add_cards(&clients, view);
+
+        let is_someone_elses = |sender: ClientId, index: u64| {
+            let client = clients.iter().find(|client| client.id == sender);
+            client.is_some_and(|client| client.first_index.is_none_or(|first| index < first.get()))
+        };
+        for row in view.log_list.iter_mut().flat_map(|list| &mut list.rows) {
+            let last_index = row.last;
+            row.sender.take_if(|sender| is_someone_elses(*sender, last_index));
+        }
+    }
+
+    /// How much remains of the lifetimes of the keys that programs hold, for the leader's card.
+    #[inline(never)]
+    pub(crate) fn real_lifetimes(&self) -> Vec<LifetimeView> {
+        let holds = || self.real_clients().shown.iter().flat_map(|client| &client.holds);
+        let leaders = self.cluster().machines().filter(|machine| machine.leads().is_some());
+
+        let lifetimes = leaders.flat_map(|leader| {
+            holds().filter_map(move |hold| {
+                let stored = leader.store()?.stored(&hold.key)?;
+                let total = stored.ttl().filter(|_| stored.revision == hold.revision)?.duration();
+                let left = hold.time_left(total).as_micros() as f32 / total.as_micros() as f32;
+                Some(LifetimeView { node: leader.id(), key: hold.key.clone(), left })
+            })
+        });
+        lifetimes.collect()
     }
 }
 
-/// Adds a card for each program, and keeps the log list from crediting it with others' entries.
-pub fn add_to_view(clients: &[RealClient], view: &mut View) {
+/// Adds a card for each program.
+pub fn add_cards(clients: &[RealClient], view: &mut View) {
     for client in clients {
         view.clients.push(ClientView { node: view.summary.leader, ..card_of(client) });
     }
-
-    let is_someone_elses = |sender: ClientId, index: u64| {
-        let client = clients.iter().find(|client| client.id == sender);
-        client.is_some_and(|client| client.first_index.is_none_or(|first| index < first.get()))
-    };
-    for row in view.log_list.iter_mut().flat_map(|list| &mut list.rows) {
-        let last_index = row.last;
-        row.sender.take_if(|sender| is_someone_elses(*sender, last_index));
-
-        if let RowOutcome::Failed(reason) = &mut row.outcome
-            && let Some(holder) = holder_in(reason, clients)
-        {
-            *reason = format!("held by {holder}");
-        }
-    }
-}
-
-/// The program that a rejection blames. The example clients give a lock a value such as
-/// `@Ada-9f4b…`, which would fill several lines of the log list.
-fn holder_in<'a>(reason: &str, clients: &'a [RealClient]) -> Option<&'a str> {
-    let (name, _) = reason.strip_prefix("held by @")?.rsplit_once('-')?;
-    clients.iter().map(|client| client.name.as_str()).find(|known| *known == name)
-}
-
-/// Replaces the numbers that a caption has for real programs, such as `c98`, with their names.
-#[inline(never)]
-pub fn name_in_caption(caption: &mut String, cards: &[ClientView]) {
-    let mut named = String::new();
-    let mut is_in_code = false;
-
-    for piece in caption.split_inclusive(|c: char| !c.is_alphanumeric()) {
-        let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
-        match cards.iter().find(|card| card.is_real && card.id.to_string() == word) {
-            Some(card) if !is_in_code => {
-                // A backtick in a name would be read as markup.
-                named.extend(card.name.chars().filter(|c| *c != '`'));
-                named.push_str(&piece[word.len()..]);
-            }
-            _ => named.push_str(piece),
-        }
-        is_in_code ^= piece.ends_with('`');
-    }
-    *caption = named;
 }
 
 fn card_of(client: &RealClient) -> ClientView {
@@ -150,7 +153,7 @@ fn card_of(client: &RealClient) -> ClientView {
 
     let holds = client.holds.iter().filter(|hold| !hold.is_lost);
     let to_held_key =
-        |hold: &KeyHold| HeldKey { key: hold.key.as_str().into(), revision: hold.revision.0 };
+        |hold: &KeyHold| HeldKey { key: key_label(&hold.key), revision: hold.revision.0 };
 
     ClientView {
         belief: belief_of(&client.holds),
@@ -164,7 +167,7 @@ fn card_of(client: &RealClient) -> ClientView {
 /// A card has room for one key, and one that was lost is the most worth seeing.
 fn belief_of(holds: &[KeyHold]) -> Option<BeliefView> {
     let hold = holds.iter().rfind(|hold| hold.is_lost).or(holds.last())?;
-    let text = format!("I hold {} (#{})", hold.key.as_str(), hold.revision);
+    let text = format!("I hold {} (#{})", key_label(&hold.key), hold.revision);
     Some(BeliefView { lead: "Thinks: ", text, is_true: !hold.is_lost })
 }
 
@@ -176,6 +179,7 @@ mod tests {
 
     use super::*;
     use crate::Input;
+    use crate::view::RowOutcome;
 
     fn ada(request: &str) -> RealClient {
         RealClient {
@@ -203,8 +207,12 @@ mod tests {
 
     #[test]
     fn a_lost_hold_is_marked_and_no_longer_counts_as_held() {
-        let hold =
-            |key, is_lost| KeyHold { key: Key::new(key).unwrap(), revision: Revision(2), is_lost };
+        let hold = |key, is_lost| KeyHold {
+            key: Key::new(key).unwrap(),
+            revision: Revision(2),
+            age_ms: 0,
+            is_lost,
+        };
         let holds = vec![hold("lock", true), hold("session", false)];
 
         let card = card_of(&RealClient { holds, ..ada("renew session") });
@@ -221,12 +229,12 @@ mod tests {
         playground.report_real_clients(&[ada("a = 1")]);
         perform(&mut playground, "as c100 set a 2");
         playground.report_real_clients(&[ada("a = 2")]);
-        assert_eq!(playground.real_clients(), [ada("a = 2")]);
+        assert_eq!(playground.real_clients().shown, [ada("a = 2")]);
 
         playground.apply(Input::Seek(after_first)).unwrap();
 
         assert!(playground.is_past());
-        assert_eq!(playground.real_clients(), [ada("a = 1")]);
+        assert_eq!(playground.real_clients().shown, [ada("a = 1")]);
     }
 
     #[test]
@@ -243,13 +251,50 @@ mod tests {
         assert_eq!(senders, [ClientId::named(100), None]);
     }
 
+    /// A cluster in which Ada took `lock` for 60 seconds, `age_ms` ago.
+    fn with_holder(age_ms: u64) -> Playground {
+        let mut playground = Playground::new(3, 1);
+        perform(&mut playground, "as c100 set lock mine ttl 60s if revision 0");
+
+        let revision = Revision(playground.applied().unwrap().get());
+        let hold = KeyHold { key: Key::new("lock").unwrap(), revision, age_ms, is_lost: false };
+        playground.report_real_clients(&[RealClient { holds: vec![hold], ..ada("take lock") }]);
+        playground
+    }
+
     #[test]
-    fn a_caption_names_a_program_but_leaves_keys_and_other_clients_alone() {
-        let mut caption = "c100 read `c100 = 1` before c10, and after c100.".to_string();
+    fn the_leader_shows_how_much_of_a_programs_lock_is_left() {
+        for (age_ms, left) in [(0, 1.0), (45_000, 0.25), (70_000, 0.0)] {
+            let playground = with_holder(age_ms);
 
-        name_in_caption(&mut caption, &[card_of(&ada("read c100"))]);
+            let node = playground.cluster().leader().unwrap();
+            let key = Key::new("lock").unwrap();
+            assert_eq!(playground.real_lifetimes(), [LifetimeView { node, key, left }]);
+        }
+    }
 
-        assert_eq!(caption, "Ada read `c100 = 1` before c10, and after Ada.");
+    #[test]
+    fn a_card_follows_the_picture_if_the_report_is_late() {
+        let mut playground = with_holder(0);
+
+        perform(&mut playground, "delete lock");
+
+        assert!(!playground.view().clients[0].belief.as_ref().unwrap().is_true);
+    }
+
+    #[test]
+    fn a_program_is_not_credited_with_an_earlier_request_of_its_client() {
+        let mut playground = Playground::new(3, 1);
+        perform(&mut playground, "as c100 set a earlier");
+        let first_index = Some(Index::after(playground.applied()));
+        perform(&mut playground, "as c100 set a own");
+
+        let name = "A`da".to_string();
+        playground.report_real_clients(&[RealClient { name, first_index, ..ada("a = own") }]);
+
+        let texts = playground.sentences(0).map(|sentence| sentence.text);
+        let results: Vec<String> = texts.filter(|text| text.contains(" saved ")).collect();
+        assert_eq!(results, ["c100 saved `a = earlier`.", "`` A`da `` saved `a = own`."]);
     }
 
     #[test]

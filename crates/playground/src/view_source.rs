@@ -162,7 +162,11 @@ impl ViewSource for Playground {
     }
 
     fn traffic(&self) -> Traffic {
-        motion::traffic(&self.context.run.playback, self.time_scale_if_playing())
+        let mut traffic = motion::traffic(&self.context.run.playback, self.time_scale_if_playing());
+        if !self.real_clients().shown.is_empty() {
+            traffic.lifetimes.extend(self.real_lifetimes());
+        }
+        traffic
     }
 
     fn roles(&self) -> Vec<NodeRole> {

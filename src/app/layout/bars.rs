@@ -19,9 +19,14 @@ impl App {
     /// Renders the bar for sending requests, which also shows the result of the latest one.
     pub(crate) fn request_bar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
-        let latest = self.own_request_traces(state).into_iter().next();
-        let latest_node =
-            latest.as_ref().and_then(|latest| last_node(state.shown().request(latest.id)?));
+        let traces = self.own_request_traces(state).into_iter();
+        let requests: Vec<_> = traces
+            .filter(|trace| trace.sender_name.is_none())
+            .map(|trace| {
+                let node = state.shown().request(trace.id).and_then(last_node);
+                (trace, node)
+            })
+            .collect();
 
         // The example request must not overwrite a store's real data.
         let is_example_harmful =
@@ -31,8 +36,7 @@ impl App {
             <RequestBar
                 session={self.session().clone()}
                 nodes={self.view_cache.node_ids()}
-                {latest}
-                {latest_node}
+                {requests}
                 is_paused={!view.clock.playing && !state.appearance.has_caption()}
                 has_programs={view.summary.has_programs}
                 is_loaded={deferred::is_loaded()}

@@ -103,7 +103,10 @@ impl Announcer {
     /// Queues the new responses to the user's requests. `traces` lists the newest request first.
     fn queue_responses(&mut self, traces: &[RequestTraceView]) {
         let already_queued_id = self.last_answered_id;
-        for trace in traces.iter().rev().filter(|trace| trace.id > already_queued_id) {
+        // A real program's responses never stop coming.
+        let is_news =
+            |it: &&RequestTraceView| it.id > already_queued_id && it.sender_name.is_none();
+        for trace in traces.iter().rev().filter(is_news) {
             if let Some(response) = &trace.answer {
                 self.last_answered_id = self.last_answered_id.max(trace.id);
                 self.queue.push(format!("{}: {}.", trace.line(), response.text));

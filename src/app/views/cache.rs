@@ -76,11 +76,6 @@ impl ViewCache {
         self.requests = cluster.request_facts();
         self.has_faults = cluster.is_broken();
         self.beat = cluster.director().and_then(Director::beat).cloned();
-        if self.view.clients.iter().any(|card| card.is_real)
-            && let Some(beat) = &mut self.beat
-        {
-            kvorum_playground::real_clients::name_in_caption(&mut beat.text, &self.view.clients);
-        }
         self.tallies = cluster.tallies();
     }
 

@@ -1,7 +1,7 @@
 //! Drains the bars on the leader's card that show how long its keys have left.
 //!
 //! Yew creates each bar's element, but leaves its style to this module. A bar without a style is
-//! hidden, as when a real timer is in charge of the key.
+//! hidden, as when the key expires in real time and no program with a card holds it.
 
 use kvorum_playground::view::LifetimeView;
 

@@ -4,8 +4,9 @@
 //! The bar is always rendered, so that it keeps its contents when a drawer opens. The stylesheet
 //! hides it on screens that don't need it.
 
-use kvorum_playground::view::RequestTraceView;
+use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
 use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
 use yew::{
     Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_state,
@@ -31,10 +32,8 @@ use crate::ui::widgets::text::marked_text::problem_text;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) nodes: Vec<NodeId>,
-    /// The user's most recent request.
-    pub(crate) latest: Option<RequestTraceView>,
-    /// The last node that received that request.
-    pub(crate) latest_node: Option<NodeId>,
+    /// The recent requests, newest first, each with the last node that received it.
+    pub(crate) requests: Vec<(RequestTraceView, Option<NodeId>)>,
     /// Whether the cluster is paused and there's no caption to say so.
     pub(crate) is_paused: bool,
     /// Whether any node runs a custom program instead of the built-in Raft.
@@ -43,6 +42,16 @@ pub(crate) struct Props {
     pub(crate) is_loaded: bool,
     /// Whether sending the example would overwrite a value in the user's store.
     pub(crate) example_overwrites: bool,
+}
+
+/// The user's latest request, which may have been sent as the `chosen` client. Until there is one,
+/// a request from a terminal takes its place.
+fn latest_own(
+    requests: &[(RequestTraceView, Option<NodeId>)],
+    chosen: ClientId,
+) -> Option<&(RequestTraceView, Option<NodeId>)> {
+    let own_clients = [MessageEnd::You, chosen.into()];
+    requests.iter().find(|(request, _)| own_clients.contains(&request.client)).or(requests.first())
 }
 
 /// The form that sends the user's requests and shows the latest response.
@@ -72,8 +81,8 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
         PanelMessage::CloseSheet(Sheet::Request)
     });
 
-    let response = props.latest.as_ref().map(|request| {
-        response_summary(request, props.latest_node, props.is_paused, draft.shows_revisions)
+    let response = latest_own(&props.requests, draft.client).map(|(request, node)| {
+        response_summary(request, *node, props.is_paused, draft.shows_revisions)
     });
     let problem = draft.problem.as_ref().map(|problem| problem.message.as_str());
 
@@ -224,5 +233,27 @@ pub(super) fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field
                 aria-describedby={is_invalid.then_some("request-problem")}
             />
         </div>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::{Input, Playground};
+
+    use super::*;
+
+    #[test]
+    fn another_clients_request_does_not_replace_the_users() {
+        let mut playground = Playground::new(3, 1);
+        for line in ["set a 1 &", "as c2 set a 2 &", "as c1 set a 3 &"] {
+            playground.apply(Input::Console(line.to_string())).unwrap();
+        }
+        let traces = playground.view().request_traces.into_iter();
+        let requests: Vec<_> = traces.map(|trace| (trace, None)).collect();
+
+        let shown = |chosen| latest_own(&requests, chosen).unwrap().0.line();
+
+        assert_eq!(shown(ClientId::YOU), "set a 1");
+        assert_eq!(shown(ClientId::named(2).unwrap()), "as c2 set a 2");
     }
 }

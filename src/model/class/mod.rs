@@ -133,10 +133,7 @@ impl AppState {
     pub(crate) fn client_name(&self, client: MessageEnd) -> String {
         match self.participant_name(client) {
             Some(name) => format!("{name} ({client})"),
-            None => self
-                .playground
-                .name_on_card(client)
-                .map_or_else(|| client.to_string(), String::from),
+            None => self.playground.name_on_card(client).unwrap_or_else(|| client.to_string()),
         }
     }
 

@@ -25,7 +25,9 @@ impl AppState {
         if !self.offers_clients() {
             return self.show_problem("You can only add clients to your own simulated cluster.");
         }
-        let Some(name) = self.playground.cluster().next_actor_name() else {
+        let real_clients = self.playground.latest_real_clients().iter();
+        let taken: Vec<&str> = real_clients.map(|client| client.name.as_str()).collect();
+        let Some(name) = self.playground.cluster().next_actor_name_except(&taken) else {
             let reason = format!("A cluster can have at most {MAX_ACTORS} clients with cards.");
             return self.show_notice(Notice::refusal(reason));
         };

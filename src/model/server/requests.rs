@@ -33,6 +33,8 @@ pub(super) struct Requests {
     held: Vec<(u64, LiveRequest)>,
     /// The number of HTTP requests since the last gap.
     stream_length: u32,
+    /// Whether the last HTTP request came from a program with a card.
+    is_sender_named: bool,
     /// The last time a request was in progress.
     last_busy_ms: f64,
 }
@@ -86,6 +88,7 @@ impl Requests {
         if response.is_none() && request.is_http {
             self.http_tickets.push(ticket);
             self.stream_length = self.stream_length.saturating_add(1);
+            self.is_sender_named = request.client.is_some();
         }
         response
     }
@@ -138,7 +141,11 @@ impl AppState {
         let is_streaming = requests.is_busy() && requests.stream_length >= MIN_STREAM_LENGTH;
         if is_streaming && self.playground.is_playing() {
             self.finish_requests();
-            self.playground.say(STREAM_CAPTION.to_string());
+
+            // The captions about programs with cards keep up at any speed.
+            if !self.server.requests.is_sender_named {
+                self.playground.say(STREAM_CAPTION.to_string());
+            }
         }
     }
 

@@ -29,6 +29,7 @@ fn successful_set(key: &str, value: &str) -> RequestTraceView {
     RequestTraceView {
         id: 1,
         client: MessageEnd::You,
+        sender_name: None,
         operation: Operation::Write(set),
         took: Duration::from_micros(9),
         answer: Some(AnswerView { kind: AnswerKind::Success, text: "success".to_string() }),

@@ -2,6 +2,7 @@
 
 use kvorum_playground::gateway::Gateway;
 use kvorum_playground::{Input, Playground, SavedRun};
+use kvorum_raft::store::ClientId;
 use kvorum_script::Route;
 use kvorum_server_protocol::{
     Cursor, Feed, FromFollower, FromPage, FromServer, Replacement, StoreLocation, ToFollower,
@@ -24,11 +25,14 @@ impl StoreServer {
 
     /// Answers a client's request, such as `get?key=a`.
     pub(super) fn ask(&mut self, request: &str) -> String {
-        let route = Route::parse_with_query(request).expect("a valid request");
+        self.ask_as(None, &Route::parse_with_query(request).expect("a valid request"))
+    }
+
+    pub(super) fn ask_as(&mut self, client: Option<ClientId>, route: &Route) -> String {
         self.feed.advance_past_tabs(&mut self.playground);
         let mut gateway = Gateway::default();
         let answer =
-            gateway.start_request(1, &route, None, &mut self.playground).unwrap_or_else(|| {
+            gateway.start_request(1, route, client, &mut self.playground).unwrap_or_else(|| {
                 self.playground.finish_outside_requests().expect("no script");
                 gateway.take_responses(&mut self.playground).remove(0).1
             });

@@ -50,6 +50,7 @@ use self::captions::reasons;
 use self::queries::{quorum, tally};
 use crate::history::event_log::EventLog;
 use crate::history::stale_reads::StaleReads;
+use crate::history::{LogLine, RealClients};
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
 pub(crate) use self::captions::requests::operation_label;
@@ -100,9 +101,15 @@ pub struct Scene<'a> {
     pub is_playing: bool,
     /// When comparing two branches, the point at which they diverge and the other branch's rules.
     pub compared: Option<(&'a BranchDivergence, Rules)>,
+    pub real_clients: RealClients<'a>,
 }
 
 impl<'a> Scene<'a> {
+    /// The event log from `first_line` on.
+    fn lines(self, first_line: u64) -> impl Iterator<Item = LogLine<'a>> {
+        self.log.lines(first_line, 0).map(move |line| line.naming(self.real_clients))
+    }
+
     /// Returns the cluster if it runs the built-in Raft with every safety rule intact. Captions
     /// that rely on Raft's guarantees could be false for any other cluster.
     fn raft(self) -> Option<&'a Cluster> {
@@ -211,8 +218,7 @@ impl Director {
     /// Catches up with the run after an input from the user. If the input affected the cluster,
     /// its beat skips the queue, so that the user gets immediate feedback.
     pub fn follow_input(&mut self, scene: Scene<'_>) {
-        // An input can change the situation without causing an event, so force a fresh read.
-        self.read_position = None;
+        self.forget_situation();
 
         let has_affected_cluster =
             scene.jumps == self.jumps && scene.log.numbers().end > self.next_line;
@@ -222,6 +228,11 @@ impl Director {
 
         self.follow(scene, RealTime::ZERO);
         self.previous = None;
+    }
+
+    /// Forces a fresh read, because an input or a report can change the situation without an event.
+    pub(crate) fn forget_situation(&mut self) {
+        self.read_position = None;
     }
 
     /// Cuts the current beat short to show the result of the user's action. Any key moments that
@@ -282,12 +293,15 @@ impl Director {
         if self.situation.progress.is_some() || self.awaits_first_heartbeat() {
             return true;
         }
-        if self.unread_first_of_kind().is_some_and(|beat| beat.kind.rank() > Rank::Step) {
+        let is_news = |beat: &Beat| beat.kind.rank() > Rank::Step && !beat.is_in_passing();
+        if self.unread_first_of_kind().is_some_and(is_news) {
             return true;
         }
 
         // Beats that only quote the event log don't count, because they may never stop coming.
-        let is_narration = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
+        let is_narration = |beat: &Beat| {
+            !matches!(beat.kind, BeatKind::Event | BeatKind::Step) && !beat.is_in_passing()
+        };
         if self.queue.iter().any(is_narration) {
             return true;
         }
@@ -357,6 +371,7 @@ impl Director {
             is_lesson_waiting,
             needs_slow_motion: self.needs_slow_motion(is_lesson_waiting),
             is_first_write: self.is_first_write(),
+            is_hurried: self.situation.serves_real_client,
         };
         let mut scale = self.pace.tick(cluster, request);
 
@@ -374,12 +389,13 @@ impl Director {
         if self.unread_first_of_kind().is_some_and(|beat| self.is_outdated_description(beat)) {
             return true;
         }
-        if self.queue.iter().any(Beat::is_key_moment) {
+        let holds_playback = |beat: &Beat| beat.is_key_moment() && !beat.is_in_passing();
+        if self.queue.iter().any(holds_playback) {
             return true;
         }
 
         let Some(unread) = self.unread_beat() else { return false };
-        let is_blocking_queue = unread.is_key_moment() && !self.queue.is_empty();
+        let is_blocking_queue = holds_playback(unread) && !self.queue.is_empty();
         is_blocking_queue || self.has_unexplained_candidate()
     }
 
@@ -392,12 +408,14 @@ impl Director {
         if is_lesson_waiting {
             return is_new_leader && self.age < LESSON_SLOW_MOTION_TIME;
         }
-        is_new_leader || beat.kind.needs_slow_motion()
+        // Another program takes an expired lock within milliseconds.
+        let is_real_expiry = beat.kind == BeatKind::LockExpired && beat.is_of_real_client();
+        is_new_leader || is_real_expiry || beat.kind.needs_slow_motion()
     }
 
     /// Whether `shown` describes a state that the cluster has since moved on from.
     fn is_outdated_description(&self, shown: &Beat) -> bool {
-        if shown.kind.rank() != Rank::Situation {
+        if shown.kind.rank() != Rank::Situation || self.situation.serves_real_client {
             return false;
         }
 

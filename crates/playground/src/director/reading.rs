@@ -45,7 +45,9 @@ impl Director {
         self.read_lines(scene, first_new_line);
         self.situation = match scene.raft() {
             Some(cluster) if has_started || log_end > 0 => {
-                Situation::of(cluster, scene.is_playing, self.first_time(), &mut self.election)
+                let first_time = self.first_time();
+                let Scene { real_clients, is_playing, .. } = scene;
+                Situation::of(cluster, real_clients, is_playing, first_time, &mut self.election)
             }
             _ => Situation::default(),
         };
@@ -139,7 +141,7 @@ impl Director {
             self.enqueue(beat);
         }
 
-        for line in scene.log.lines(first_line, 0) {
+        for line in scene.lines(first_line) {
             if let Some(beat) = self.narrator.caption_for(cluster, line) {
                 self.enqueue(stale::annotate(beat, scene));
             }
@@ -153,7 +155,7 @@ impl Director {
             self.narrator.record_request(fact);
         }
 
-        for beat in summary::beats(scene.log.lines(first_line, 0), scene.cluster) {
+        for beat in summary::beats(scene.lines(first_line), scene.cluster) {
             self.enqueue(stale::annotate(beat, scene));
         }
     }

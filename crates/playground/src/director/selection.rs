@@ -34,6 +34,8 @@ impl Director {
         let rank = beat.kind.rank();
         self.queue.retain(|queued| match queued.kind.rank() {
             Rank::KeyMoment => queued.kind != beat.kind,
+            // Real programs never pause, so they mustn't crowd out other news or delay their own.
+            Rank::Event if beat.is_of_real_client() => !queued.is_of_real_client(),
             Rank::Event => rank != Rank::Event,
             Rank::Step | Rank::Situation => false,
         });

@@ -13,8 +13,8 @@ use kvorum_sim::cluster::{
 use crate::history::fences::fence_request;
 use crate::history::json_summary::{is_json, summarize};
 use crate::history::leaders::{Leaders, Significance};
-use crate::history::moments;
-use crate::view::{Sentence, ViolationSummary};
+use crate::history::{RealClients, moments};
+use crate::view::{Sentence, ViolationSummary, name_in_sentence};
 
 const MAX_ITEMS: usize = 500;
 
@@ -57,6 +57,7 @@ pub struct LogLine<'a> {
     id: u64,
     item: &'a LogItem,
     has_programs: bool,
+    pub(crate) real_clients: RealClients<'a>,
 }
 
 impl EventLog {
@@ -220,6 +221,7 @@ impl EventLog {
             id: first_number + i as u64 + id_offset,
             item,
             has_programs: self.has_programs,
+            real_clients: RealClients::default(),
         })
     }
 
@@ -229,6 +231,11 @@ impl EventLog {
 }
 
 impl<'a> LogLine<'a> {
+    /// Makes the line call these programs by their names.
+    pub(crate) fn naming(self, real_clients: RealClients<'a>) -> Self {
+        Self { real_clients, ..self }
+    }
+
     /// The fact that this line reports, or `None` if it reports a violation.
     pub fn fact(self) -> Option<&'a FactKind> {
         let LogItem::Fact(fact, _) = self.item else { return None };
@@ -314,7 +321,16 @@ impl<'a> LogLine<'a> {
             sentence.plain = generic_text;
         }
 
-        if let Some(fact @ (FactKind::Request { .. } | FactKind::Answered { .. })) = self.fact() {
+        if let Some(
+            fact @ (FactKind::Request { id, client, .. } | FactKind::Answered { id, client, .. }),
+        ) = self.fact()
+        {
+            if let Some(name) = self.real_clients.sender_of_request(*client, *id)
+                && let Some(text) = fact.with_client_name(&name_in_sentence(name))
+            {
+                sentence.plain.clone_from(&text);
+                sentence.text = text;
+            }
             sentence.text = fence_request(fact, sentence.text);
             sentence.plain = fence_request(fact, sentence.plain);
         }

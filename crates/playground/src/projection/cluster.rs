@@ -13,6 +13,7 @@ use kvorum_sim::cluster::{Cluster, DiskState, Link, Machine, Status};
 pub(crate) use nodes::{StoreHeadCache, log_of, node_views, role_view};
 pub(crate) use requests::requests;
 
+use crate::history::RealClients;
 use crate::history::playback::Playback;
 use crate::projection::{clients, log_list, program};
 use crate::view::{
@@ -23,6 +24,11 @@ use crate::view::{
 /// Builds the view of a playback at its current instant. Whatever doesn't depend on the playback,
 /// such as the speed, is left for the caller to fill in.
 pub(crate) fn build_view(playback: &Playback) -> View {
+    build_view_with(playback, RealClients::default())
+}
+
+/// Like [`build_view`], but calls these programs by their names. It doesn't add their cards.
+pub(crate) fn build_view_with(playback: &Playback, real_clients: RealClients<'_>) -> View {
     let cluster = playback.run.cluster();
     let mut store_heads = StoreHeadCache::default();
     let nodes = node_views(cluster, playback.event_log.latest_led_term(), &mut store_heads);
@@ -33,7 +39,7 @@ pub(crate) fn build_view(playback: &Playback) -> View {
         links: custom_links(cluster),
         sides: partition_sides(cluster),
         committed: committed_data(cluster, &mut store_heads),
-        request_traces: requests::trace_views(playback),
+        request_traces: requests::trace_views(playback, real_clients),
         network: network_view(cluster),
         ..View::default()
     };
@@ -42,7 +48,9 @@ pub(crate) fn build_view(playback: &Playback) -> View {
 
     if !cluster.actors().is_empty() {
         view.clients = clients::client_views(cluster);
-        view.log_list = log_list::log_list(playback);
+    }
+    if !cluster.actors().is_empty() || !real_clients.shown.is_empty() {
+        view.log_list = log_list::log_list(playback, real_clients);
     }
     if cluster.has_programs() {
         program::complete_summary(&mut view.summary, &view.nodes);

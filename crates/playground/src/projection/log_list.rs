@@ -1,13 +1,14 @@
 //! Builds the list of the log's commands, which takes the table's place when the nodes agree.
 
-use kvorum_raft::store::{ClientId, Command, Request};
+use kvorum_raft::store::{ClientId, Command, Outcome, Request};
 use kvorum_raft::{Entry, Index, Log, Node, Payload};
 use kvorum_sim::cluster::{Cluster, Machine, Status, what};
 
 use crate::director::{has_cuts, log_of};
+use crate::history::RealClients;
 use crate::history::outcomes::MAX_OUTCOMES;
 use crate::history::playback::Playback;
-use crate::view::labels::{Failure, command_label};
+use crate::view::labels::{Failure, command_label, takes_lock};
 use crate::view::{LogList, LogRow, RowKind, RowOutcome};
 
 const MAX_ROWS: usize = 32;
@@ -15,7 +16,7 @@ const MAX_ROWS: usize = 32;
 /// Lists the end of the most up-to-date log. Returns `None` if another node that's up has a
 /// conflicting entry, because one list can't show that.
 #[inline(never)]
-pub(crate) fn log_list(playback: &Playback) -> Option<LogList> {
+pub(crate) fn log_list(playback: &Playback, real_clients: RealClients<'_>) -> Option<LogList> {
     let cluster = playback.run.cluster();
     if cluster.has_programs() {
         return None;
@@ -41,12 +42,17 @@ pub(crate) fn log_list(playback: &Playback) -> Option<LogList> {
     let expected = if has_fault { log.last() } else { committed };
 
     Some(LogList {
-        rows: rows(playback, log, last_applied),
+        rows: rows(playback, real_clients, log, last_applied),
         is_same_everywhere: cluster.machines().all(|machine| log_of(machine).contains(expected)),
     })
 }
 
-fn rows(playback: &Playback, log: &Log, last_applied: Option<Index>) -> Vec<LogRow> {
+fn rows(
+    playback: &Playback,
+    real_clients: RealClients<'_>,
+    log: &Log,
+    last_applied: Option<Index>,
+) -> Vec<LogRow> {
     let mut rows: Vec<LogRow> = Vec::new();
     // The renewal in the last row, if more can be folded into it.
     let mut renewal: Option<Command> = None;
@@ -59,7 +65,9 @@ fn rows(playback: &Playback, log: &Log, last_applied: Option<Index>) -> Vec<LogR
         let outcome = if Some(index) > last_applied {
             RowOutcome::Pending
         } else {
-            command.map_or(RowOutcome::Done, |command| outcome_of(playback, index, command))
+            command.map_or(RowOutcome::Done, |command| {
+                outcome_of(playback, real_clients, index, command)
+            })
         };
         let sender =
             request.as_ref().map(|it| it.session.client).filter(|it| *it != ClientId::TIMER);
@@ -106,8 +114,20 @@ fn request_in(entry: &Entry) -> Option<Request> {
 }
 
 /// What came of an entry that has been applied.
-fn outcome_of(playback: &Playback, index: Index, command: &Command) -> RowOutcome {
+fn outcome_of(
+    playback: &Playback,
+    real_clients: RealClients<'_>,
+    index: Index,
+    command: &Command,
+) -> RowOutcome {
     match playback.entry_outcomes.get(index) {
+        // A program's lock has a value such as `@Ada-9f4b…`, which would fill several lines.
+        Some(Some(Outcome::Unmet(unmet)))
+            if command.txn().is_some_and(takes_lock)
+                && let Some((_, holder)) = real_clients.writer_of(unmet.revision) =>
+        {
+            RowOutcome::Failed(format!("held by {holder}"))
+        }
         Some(Some(outcome)) => match Failure::of(command, outcome) {
             Some(failure) => RowOutcome::Failed(failure.label_beside(command)),
             None => RowOutcome::Done,

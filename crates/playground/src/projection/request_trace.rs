@@ -28,11 +28,22 @@ pub fn request_trace(
     now: Time,
     replica_counter: Option<ReplicaCounter>,
 ) -> RequestTraceView {
+    named_request_trace(request, None, now, replica_counter)
+}
+
+/// Like [`request_trace`], for a request that may come from a real program with a name.
+pub(crate) fn named_request_trace(
+    request: &RequestTrace,
+    sender_name: Option<String>,
+    now: Time,
+    replica_counter: Option<ReplicaCounter>,
+) -> RequestTraceView {
     let started_at = request.hops.first().map_or(now, |(at, _)| *at);
     let ended_at = request.answer.as_ref().map(|(at, _)| *at);
     let is_raft = replica_counter.is_some();
 
-    let mut hops = past_hops(request, started_at, is_raft);
+    let name = sender_name.clone().unwrap_or_else(|| request.client.to_string());
+    let mut hops = past_hops(request, &name, started_at, is_raft);
     match &request.answer {
         Some((at, response)) => hops.push(HopView {
             label: "answer".to_string(),
@@ -46,6 +57,7 @@ pub fn request_trace(
     RequestTraceView {
         id: request.id.0,
         client: request.client.into(),
+        sender_name,
         operation: request.operation.clone(),
         took: ended_at.unwrap_or(now).since(started_at),
         answer: request.answer.as_ref().map(|(_, response)| response_view(response)),
@@ -75,7 +87,7 @@ enum HopUpdate {
 
 /// Lists the hops that a request has passed. The simulator records more of them than the user needs
 /// to see, so some are merged or left out.
-fn past_hops(request: &RequestTrace, started_at: Time, is_raft: bool) -> Vec<HopView> {
+fn past_hops(request: &RequestTrace, name: &str, started_at: Time, is_raft: bool) -> Vec<HopView> {
     let mut hops: Vec<HopView> = Vec::new();
     let mut is_following_redirect = false;
     let is_watch = matches!(request.operation, Operation::Watch { .. });
@@ -108,7 +120,7 @@ fn past_hops(request: &RequestTrace, started_at: Time, is_raft: bool) -> Vec<Hop
 
         let at = Some(at.since(started_at));
         let failed = matches!(hop, Hop::TimedOut { .. } | Hop::GaveUp);
-        match describe_hop(*hop, request, is_raft) {
+        match describe_hop(*hop, request, name, is_raft) {
             HopUpdate::Add { label, title } => hops.push(HopView { label, title, at, failed }),
             HopUpdate::ReplaceWithLeader { leader, title } => {
                 hops.pop();
@@ -126,7 +138,7 @@ fn past_hops(request: &RequestTrace, started_at: Time, is_raft: bool) -> Vec<Hop
 }
 
 /// Puts one of the simulator's hops into words, and decides how it appears in the request's trace.
-fn describe_hop(hop: Hop, request: &RequestTrace, is_raft: bool) -> HopUpdate {
+fn describe_hop(hop: Hop, request: &RequestTrace, name: &str, is_raft: bool) -> HopUpdate {
     let client = request.client;
     // A run doesn't record who asked for a membership change.
     let is_admin = request.operation.key().is_none();
@@ -138,8 +150,8 @@ fn describe_hop(hop: Hop, request: &RequestTrace, is_raft: bool) -> HopUpdate {
             add(label, format!("The admin sends the request to {to}."))
         }
         Hop::GaveUp if is_admin => add("gave up", "The admin gives up.".to_string()),
-        Hop::Sent { to, attempt: 1 } => add(&client.to_string(), describe_send(client, to)),
-        Hop::Sent { to, .. } => add("retry", describe_send(client, to)),
+        Hop::Sent { to, attempt: 1 } => add(name, describe_send(client, name, to)),
+        Hop::Sent { to, .. } => add("retry", describe_send(client, name, to)),
         Hop::Received { by } => add(&by.to_string(), format!("{by} receives the request.")),
 
         Hop::Redirected { by, leader } => {
@@ -174,16 +186,16 @@ fn describe_hop(hop: Hop, request: &RequestTrace, is_raft: bool) -> HopUpdate {
 
         Hop::TimedOut { .. } => add("timed out", "No reply arrived in time.".to_string()),
         Hop::GaveUp if client.is_own() => add("gave up", "You give up.".to_string()),
-        Hop::GaveUp => add("gave up", format!("{client} gives up.")),
+        Hop::GaveUp => add("gave up", format!("{name} gives up.")),
     }
 }
 
 /// Describes a client sending its request to a node. The user's own client is addressed as "you."
-fn describe_send(client: ClientId, to: NodeId) -> String {
+fn describe_send(client: ClientId, name: &str, to: NodeId) -> String {
     if client.is_own() {
         format!("You send the request to {to}.")
     } else {
-        format!("{client} sends the request to {to}.")
+        format!("{name} sends the request to {to}.")
     }
 }
 

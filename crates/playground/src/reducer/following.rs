@@ -91,11 +91,20 @@ impl Playground {
         self.history().end()
     }
 
-    /// Whether the captions have finished and no manually sent request is in progress.
+    /// Whether the captions have finished and no manually sent request is in progress. Real
+    /// programs don't count, because they never finish.
     pub fn is_idle(&self) -> bool {
         let mut pending_requests = self.run().cluster().request_traces();
+        let real_clients = self.real_clients();
         !self.director.is_narrating()
-            && pending_requests.all(|it| !it.client.is_by_hand() || is_waiting_watch(it))
+            && pending_requests.all(|it| {
+                !it.client.is_by_hand() || is_waiting_watch(it) || real_clients.contains(it.client)
+            })
+    }
+
+    /// Whether a real program's request is in progress.
+    pub fn is_serving_real_client(&self) -> bool {
+        self.run().cluster().request_traces().any(|it| self.real_clients().contains(it.client))
     }
 }
 

@@ -4,6 +4,7 @@
 use kvorum_determinism::time::{Duration, RealTime, Time};
 
 use crate::director::{Director, Scene, TICK};
+use crate::history::RealClients;
 use crate::reducer::context::RunContext;
 use crate::{Playground, Problem, Speed, TimeScale, jobs};
 
@@ -171,7 +172,9 @@ impl Playground {
         &mut self,
         update: impl FnOnce(&mut Director, Scene<'_>) -> T,
     ) -> T {
-        update(&mut self.director, build_scene(&self.context, self.jumps, self.playing))
+        let real_clients = self.real_clients.at(&self.context.run);
+        let scene = build_scene(&self.context, real_clients, self.jumps, self.playing);
+        update(&mut self.director, scene)
     }
 
     /// Shows feedback on the user's last input in the caption.
@@ -186,12 +189,17 @@ impl Playground {
 
     /// The parts of the current state that the director looks at.
     pub(crate) fn scene(&self) -> Scene<'_> {
-        build_scene(&self.context, self.jumps, self.playing)
+        build_scene(&self.context, self.real_clients(), self.jumps, self.playing)
     }
 }
 
 /// Gathers the state that the director needs in order to choose a caption.
-fn build_scene(context: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
+fn build_scene<'a>(
+    context: &'a RunContext,
+    real_clients: RealClients<'a>,
+    jumps: u64,
+    is_playing: bool,
+) -> Scene<'a> {
     let compared = context.comparison.as_ref().and_then(|comparison| {
         let divergence = comparison.divergence()?;
         let other_rules = comparison.playback.run.cluster().settings().rules;
@@ -206,5 +214,6 @@ fn build_scene(context: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> 
         jumps,
         is_playing,
         compared,
+        real_clients,
     }
 }

@@ -13,3 +13,8 @@ pub fn code(text: &dyn fmt::Display) -> String {
     let padding = if fence.len() > 1 { " " } else { "" };
     format!("{fence}{padding}{text}{padding}{fence}")
 }
+
+/// A client's name for use in a sentence, where a backtick in it would be taken for markup.
+pub(crate) fn name_in_sentence(name: String) -> String {
+    if name.contains('`') { code(&name) } else { name }
+}

@@ -144,7 +144,7 @@ fn expected_label(expected: &Expected) -> String {
     }
 }
 
-pub fn key_label(key: &Key) -> String {
+pub(crate) fn key_label(key: &Key) -> String {
     excerpt(&key.shown(), MAX_WORD_CHARS)
 }
 

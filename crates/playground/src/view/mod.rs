@@ -44,6 +44,7 @@ pub use checks::{
 };
 pub use client::{ActivityView, BeliefView, ClientButton, ClientView, HeldKey, LifetimeView, Tone};
 pub use code::code;
+pub(crate) use code::name_in_sentence;
 pub use facts::{
     ClusterViewFacts, FailedCheck, LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent,
     MessageFacts, NodeRole, Pulse, Rejection, RequestFacts, Traffic, brief_answer, reply_label,
@@ -222,6 +223,8 @@ pub struct RequestTraceView {
     pub id: u64,
     /// The client that sent the request.
     pub client: MessageEnd,
+    /// The name of the real program that the client sent it for.
+    pub sender_name: Option<String>,
     pub operation: Operation,
     /// How long the request took, or how long it has been pending.
     pub took: Duration,
@@ -243,9 +246,10 @@ impl RequestTraceView {
 
     /// Returns the request as the screen quotes it, such as `as c2 set color blue`.
     pub fn line(&self) -> String {
-        match self.client {
-            MessageEnd::You => format!("{:#}", self.operation),
-            client => format!("as {client} {:#}", self.operation),
+        match (self.client, &self.sender_name) {
+            (_, Some(name)) => format!("{name}: {:#}", self.operation),
+            (MessageEnd::You, None) => format!("{:#}", self.operation),
+            (client, None) => format!("as {client} {:#}", self.operation),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The `client` parameter, with which a real program gets a card in the app, and what the server
 //! reports about such a program.
 
+use kvorum_determinism::time::Duration;
 use kvorum_raft::Index;
 use kvorum_raft::store::{ClientId, Key, Revision};
 use serde::{Deserialize, Serialize};
@@ -31,8 +32,17 @@ pub struct RealClient {
 pub struct KeyHold {
     pub key: Key,
     pub revision: Revision,
+    /// Roughly how long ago the program last wrote or renewed the key, in real time.
+    pub age_ms: u64,
     /// Whether the key has expired or changed, which no response has told the program yet.
     pub is_lost: bool,
+}
+
+impl KeyHold {
+    /// How much remains of a lifetime that was `total` long when the key was written or renewed.
+    pub fn time_left(&self, total: Duration) -> Duration {
+        Duration::from_micros(total.as_micros().saturating_sub(self.age_ms.saturating_mul(1_000)))
+    }
 }
 
 /// How far a request has gotten. The texts are a word or two, such as `saved` or `it's #9`.

@@ -19,6 +19,9 @@ use crate::run::update::Position;
 /// This many waiting requests count as a stream. A `set` followed by a `get` is still narrated.
 const MIN_STREAM_REQUESTS: usize = 3;
 
+/// Requests from programs with cards are played quickly, so it takes this many to make a stream.
+const MIN_STREAM_REQUESTS_WITH_CARDS: usize = 24;
+
 /// During a stream, the tab leaps ahead at this interval. Drawing a new state in every frame would
 /// use a whole core, and would cost the clients over half their throughput on a two-core machine.
 const LEAP_INTERVAL: RealTime = RealTime::from_millis(500);
@@ -387,6 +390,11 @@ impl Follower {
             return false;
         }
 
+        // A program's request is animated for as long as nothing is waiting behind it.
+        if !is_action_waiting && playground.is_serving_real_client() {
+            return false;
+        }
+
         let is_overdue = is_action_waiting && waited > NARRATION_TIMEOUT;
         if !playground.is_idle() && !is_overdue {
             return false;
@@ -475,6 +483,9 @@ fn apply_as_recorded(input: Input, position: RunPosition, playground: &mut Playg
 /// Whether there are too many requests after the first `done` actions to narrate each one.
 fn has_stream_after(playground: &Playground, done: usize) -> bool {
     let upcoming = playground.recording().actions.iter().skip(done);
-    let mut requests = upcoming.filter(|timed| timed.action.asker().is_some());
-    requests.nth(MIN_STREAM_REQUESTS - 1).is_some()
+    let mut senders = upcoming.filter_map(|timed| timed.action.asker());
+    let mut without_cards = senders.clone().filter(|it| !playground.real_clients().contains(*it));
+
+    senders.nth(MIN_STREAM_REQUESTS_WITH_CARDS - 1).is_some()
+        || without_cards.nth(MIN_STREAM_REQUESTS - 1).is_some()
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::ViewSource;
 use kvorum_playground::director::Scene;
+use kvorum_playground::history::RealClients;
 use kvorum_playground::view::TimeScale;
 
 use super::{Moment, Observation, REAL_TIME_SCALE, Source};
@@ -35,6 +36,7 @@ impl Observation {
             jumps: self.jumps,
             is_playing: self.is_playing,
             compared: None,
+            real_clients: RealClients::default(),
         };
         let needs_redraw = self.director.follow(scene, elapsed);
         if needs_redraw {

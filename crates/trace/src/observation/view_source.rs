@@ -77,7 +77,7 @@ impl ViewSource for Observation {
 
         let has_gone_back = self.past.is_some() && !self.is_paused_at_present;
         if !has_gone_back {
-            kvorum_playground::real_clients::add_to_view(&self.real_clients, &mut view);
+            kvorum_playground::real_clients::add_cards(&self.real_clients, &mut view);
         }
         view
     }

@@ -4,11 +4,11 @@
 //! drops it as soon as one of its claims no longer holds, so every statement about the present
 //! needs a claim. Claims are checked in every tick, which is why they have to be cheap.
 
-use kvorum_raft::store::ClientId;
+use kvorum_raft::store::{ClientId, Revision};
 use kvorum_raft::{Node, NodeId, Position, Role, Term};
 use kvorum_sim::cluster::{Cluster, Hop, Machine, RequestId, Status};
 
-use crate::director::queries::clients::ClientClaim;
+use crate::director::queries::clients::{ClientClaim, has_real_lifetime};
 use crate::director::queries::fate::{self, Fate};
 use crate::director::queries::{quorum, requests};
 
@@ -55,6 +55,8 @@ pub(crate) enum Claim {
     /// The entry isn't committed, but it still could be.
     MayCommit(Position),
     Client(ClientId, ClientClaim),
+    /// The real lifetime that started at this index has neither been renewed nor ended.
+    Lifetime(Revision),
 }
 
 impl Claim {
@@ -103,6 +105,7 @@ impl Claim {
                     == has_entry
             }
             Self::Client(client, claim) => claim.holds(cluster, client),
+            Self::Lifetime(since) => has_real_lifetime(cluster, since),
             Self::MayCommit(entry) => fate::of(cluster, entry) == Fate::Open,
             Self::Unanswered(id) => cluster.request_traces().any(|request| {
                 request.id == id

@@ -117,6 +117,8 @@ pub enum BeatKind {
     Conflict,
     /// A lock has expired without its holder knowing.
     LockExpired,
+    /// A real program has taken a lock.
+    LockTaken,
     /// A write went through although its client no longer held the lock.
     LateWrite,
     /// A write was rejected because of its old token.
@@ -217,6 +219,7 @@ impl BeatKind {
             | Self::LostUpdate
             | Self::Conflict
             | Self::LockExpired
+            | Self::LockTaken
             | Self::LateWrite
             | Self::Fenced
             | Self::HalfTransfer
@@ -342,6 +345,16 @@ impl Beat {
 
     pub(super) fn is_key_moment(&self) -> bool {
         self.kind.rank() == Rank::KeyMoment
+    }
+
+    pub(super) fn is_of_real_client(&self) -> bool {
+        self.subject.clients.iter().any(|client| !client.is_actor())
+    }
+
+    /// Whether playback carries on while this beat is read. A real program doesn't wait for the
+    /// viewer, so the picture stops only for the expiry of its lock.
+    pub(super) fn is_in_passing(&self) -> bool {
+        self.is_of_real_client() && self.kind != BeatKind::LockExpired
     }
 
     /// Whether this beat would only repeat the news in an `earlier` one.

@@ -28,15 +28,15 @@ pub(super) fn reason(kind: BeatKind) -> Option<String> {
              condition as it applies the entry, so they all reject the write. The client can then \
              start over from the new value, and no update is lost."
         }
-        BeatKind::Lock => {
+        BeatKind::Lock | BeatKind::LockTaken => {
             "A lock is a key that a client creates only if it's missing. It expires unless its \
              holder renews it, so a dead holder can't block the others forever. Its revision is \
              higher for each new holder, which makes it a fencing token."
         }
         BeatKind::LockDraining => {
-            "Only the leader times a key, and each renewal restarts its timer. It can't tell a \
-             paused client from a dead one, so it removes the lock when the time is up. A new \
-             leader grants the full lifetime again, so a lock never expires early."
+            "Each renewal restarts a key's timer. The store can't tell a paused client from a dead \
+             one, so it removes the lock when the time is up. A new leader grants the full \
+             lifetime again, so a lock never expires early."
         }
         BeatKind::LockExpired => {
             "The expiry is a log entry, so every node removes the lock at the same index. Nothing \

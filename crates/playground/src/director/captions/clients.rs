@@ -22,7 +22,7 @@ use crate::history::LogLine;
 use crate::view::code;
 use crate::view::labels::value_label;
 
-fn beat(kind: BeatKind, client: ClientId, text: String) -> Beat {
+pub(super) fn beat(kind: BeatKind, client: ClientId, text: String) -> Beat {
     let mut beat = Beat::new(kind, None, text);
     beat.subject.clients.push(client);
     beat.about = About::Commit;
@@ -138,13 +138,9 @@ fn caption_for_anomaly(
             );
             (BeatKind::LateWrite, text)
         }
-        Anomaly::Fenced { token, .. } => (
-            BeatKind::Fenced,
-            format!(
-                "{name}'s write carried the old token #{token}, so the store rejected it and left {} alone.",
-                code(&key.shown())
-            ),
-        ),
+        Anomaly::Fenced { token, .. } => {
+            (BeatKind::Fenced, describe_fenced_write(name.as_str(), *token, key))
+        }
         Anomaly::HalfTransfer(transfer) => {
             let opening = format!("{name} has taken");
             return Some(caption_for_half_transfer(*client, &opening, index, transfer));
@@ -281,7 +277,7 @@ fn caption_for_belief(
     Some(beat(kind, actor.id, text))
 }
 
-fn describe_taking(lock: &Key, token: Revision) -> String {
+pub(super) fn describe_taking(lock: &Key, token: Revision) -> String {
     format!("took {}. The index of that entry, #{token}, is the token.", code(&lock.shown()))
 }
 
@@ -293,8 +289,15 @@ fn describe_waiting(lock: &Key, holder: &Value) -> String {
     )
 }
 
-fn describe_loss(lock: &Key, token: Revision) -> String {
+pub(super) fn describe_loss(lock: &Key, token: Revision) -> String {
     format!("has found out that the token #{token} for {} is no longer valid.", code(&lock.shown()))
+}
+
+pub(super) fn describe_fenced_write(name: &str, token: Revision, key: &Key) -> String {
+    format!(
+        "{name}'s write carried the old token #{token}, so the store rejected it and left {} alone.",
+        code(&key.shown())
+    )
 }
 
 fn describe_balances(Transfer { from, to, .. }: &Transfer) -> String {

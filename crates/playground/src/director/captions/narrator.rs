@@ -2,26 +2,31 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::ClientId;
-use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, Rule, Rules, StepDown, Term, count};
+use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, Rule, Rules, StepDown, count};
 use kvorum_sim::cluster::{
     Blockage, BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Machine, Operation, RequestId, Status,
 };
 
 use super::extensions::{self, Extension};
-use super::outcomes::{self, Outcomes};
-use super::situation::{
-    explain_missing_majority, has_manual_request, manual_requests, uncommitted_no_op,
+use super::nodes::{
+    caption_for_following, caption_for_higher_term, caption_for_lost_quorum,
+    caption_for_new_leader, caption_for_new_node, caption_for_partition, caption_for_stop,
 };
+use super::outcomes::{self, Outcomes, Response};
+use super::real_clients::RealLocks;
+use super::situation::{has_manual_request, manual_requests, uncommitted_no_op};
 use super::{clients, stranded, summary};
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum;
-use crate::history::LogLine;
+use crate::history::{LogLine, RealClients};
+use crate::view::name_in_sentence;
 
 /// Turns events into captions, and remembers the earlier events that later captions depend on.
 #[derive(Debug, Default)]
 pub(crate) struct Narrator {
     outcomes: Outcomes,
+    real_locks: RealLocks,
     /// The number of copies that the leader counted for its latest commit.
     last_commit_copies: Option<QuorumCount>,
     /// The nodes that may still be in an old term after a fault has ended.
@@ -66,24 +71,43 @@ impl Narrator {
             return Some(summary::beat_in_context(line, Some(cluster)));
         };
 
+        let real_clients = line.real_clients;
         match fact {
             FactKind::Server(node, note) => self.caption_for_note(cluster, line, *node, note),
             // This partition only served to lose the write, so its end isn't worth a caption.
             FactKind::Fault(Fault::Healed) if self.unreplicated_at == Some(line.at()) => None,
             FactKind::Fault(fault) => Some(self.caption_for_fault(cluster, line, fault)),
             FactKind::Started(node) => Some(caption_for_new_node(*node)),
-            FactKind::Request { id, operation, hop, .. } => {
+            FactKind::Request { id, client, operation, hop } => {
                 self.record_request(fact);
-                self.caption_for_hop(cluster, *id, operation, *hop)
+                if real_clients.contains(*client) {
+                    return None;
+                }
+                self.caption_for_hop(cluster, real_clients, *id, operation, *hop)
             }
             FactKind::Answered { client: ClientId::TIMER, operation, .. } => {
                 clients::caption_for_expiry(cluster, operation)
+                    .or_else(|| {
+                        self.real_locks.caption_for_expiry(cluster, real_clients, operation)
+                    })
                     .or_else(|| outcomes::caption_for_expiry(operation))
             }
+            FactKind::Answered { client, .. } if !client.is_by_hand() => None,
             FactKind::Answered { id, client, operation, answer } => {
-                client.is_by_hand().then(|| {
-                    self.outcomes.caption_for_response(cluster, *id, *client, operation, answer)
-                })
+                let real_name = real_clients.sender_of_request(*client, *id);
+                let is_real = real_name.is_some();
+                let name = real_name.map_or_else(|| client.to_string(), name_in_sentence);
+                let response = Response { id: *id, client: *client, name, operation, answer };
+                if is_real {
+                    let Self { real_locks, outcomes, .. } = self;
+                    return real_locks.caption_for_response(
+                        cluster,
+                        real_clients,
+                        outcomes,
+                        &response,
+                    );
+                }
+                Some(self.outcomes.caption_for_response(cluster, &response))
             }
             FactKind::Actor(fact) => clients::caption_for_fact(cluster, line, fact),
             FactKind::Blocked(blockage) => {
@@ -116,6 +140,7 @@ impl Narrator {
     fn caption_for_hop(
         &mut self,
         cluster: &Cluster,
+        real_clients: RealClients<'_>,
         id: RequestId,
         operation: &Operation,
         hop: Hop,
@@ -125,7 +150,7 @@ impl Narrator {
                 let copies = self.last_commit_copies?;
                 Some(outcomes::caption_for_commit(by, position, operation, copies).with_request(id))
             }
-            Hop::Appended { .. } => self.caption_for_minority_write(cluster),
+            Hop::Appended { .. } => self.caption_for_minority_write(cluster, real_clients),
             Hop::Sent { .. } => stranded::retry_across_split(cluster, id),
             _ => None,
         }
@@ -189,13 +214,17 @@ impl Narrator {
 
     /// The caption for a write that has spread as far as it can on the minority's side of a
     /// partition. Each write gets this caption only once.
-    fn caption_for_minority_write(&mut self, cluster: &Cluster) -> Option<Beat> {
+    fn caption_for_minority_write(
+        &mut self,
+        cluster: &Cluster,
+        real_clients: RealClients<'_>,
+    ) -> Option<Beat> {
         // The code in `stranded` loads later, and an election mustn't wait for it.
         if !quorum::has_cuts(cluster) || !has_manual_request(cluster) {
             return None;
         }
 
-        let beat = stranded::minority_write(cluster)?;
+        let beat = stranded::minority_write(cluster, real_clients)?;
         if self.minority_request == beat.subject.request {
             return None;
         }
@@ -221,7 +250,7 @@ impl Narrator {
                 self.last_commit_copies = Some(copies.new);
                 None
             }
-            Note::Appended { .. } => self.caption_for_minority_write(cluster),
+            Note::Appended { .. } => self.caption_for_minority_write(cluster, line.real_clients),
             Note::Truncated { first, last } => {
                 self.forget_recoveries();
                 let entries = self.outcomes.record_overwrite(cluster, node, first..=last);
@@ -283,7 +312,7 @@ impl Narrator {
     fn caption_for_crash(&mut self, cluster: &Cluster, line: LogLine<'_>, node: NodeId) -> Beat {
         // The code in `stranded` loads later, so call it only if there's a request to report on.
         if has_manual_request(cluster)
-            && let Some(beat) = stranded::unreplicated_write(cluster, node)
+            && let Some(beat) = stranded::unreplicated_write(cluster, line.real_clients, node)
         {
             self.unreplicated_at = Some(line.at());
             return beat;
@@ -367,152 +396,6 @@ fn is_worth_reporting(cluster: &Cluster, blockage: &Blockage) -> bool {
 
     // The problem may have cleared up since it was logged.
     cluster.blocked(blockage.node).as_ref() == Some(blockage)
-}
-
-fn caption_for_new_node(node: NodeId) -> Beat {
-    let text = format!("{node} starts with an empty log and can't vote yet.");
-    Beat::new(BeatKind::Started, Some(node), text).claiming(Claim::HasEmptyLog(node))
-}
-
-/// The caption for a node that was in an old term and has now heard from the current leader.
-fn caption_for_following(node: NodeId, leader: &Node) -> Beat {
-    let leader_id = leader.id();
-    let term = leader.current_term().0;
-    let text = format!("{node} learns about term {term} and starts following {leader_id}.");
-    Beat::new(BeatKind::Follows, Some(node), text)
-        .with_nodes([leader_id])
-        .claiming(Claim::IsLeader(leader_id))
-}
-
-/// The caption for a leader that check-quorum has forced to step down.
-fn caption_for_lost_quorum(cluster: &Cluster, node: NodeId) -> Option<Beat> {
-    // Without a majority anywhere, a stuck request's caption is more useful.
-    if !quorum::majority_exists(cluster) && has_manual_request(cluster) {
-        return None;
-    }
-
-    // The network may have healed just too late to save the leader.
-    let beat = if Claim::ReachesMajority(node).holds(cluster) {
-        let text = format!(
-            "{node} didn't hear from a majority in time, so it stepped down. This rule is called \
-             check-quorum."
-        );
-        Beat::new(BeatKind::SteppedDown, Some(node), text)
-    } else {
-        let text = format!(
-            "{node} hasn't heard from a majority, so it steps down. This rule is called \
-             check-quorum."
-        );
-        Beat::new(BeatKind::SteppedDown, Some(node), text).claiming(Claim::LacksMajority(node))
-    };
-    Some(beat.claiming(Claim::IsNotLeader(node)))
-}
-
-/// The caption for a leader that has stepped down after seeing a higher term.
-fn caption_for_higher_term(cluster: &Cluster, node: NodeId) -> Option<Beat> {
-    let term = cluster.machine(node)?.node()?.current_term();
-    let text = format!("{node} hears about term {term} and steps down as leader.");
-    Some(Beat::new(BeatKind::Follows, Some(node), text).claiming(Claim::IsNotLeader(node)))
-}
-
-/// The caption for the winner of an election. If an old leader is still active across a partition,
-/// the caption points that out.
-fn caption_for_new_leader(cluster: &Cluster, node: NodeId, term: Term, votes: QuorumCount) -> Beat {
-    if let Some(old_leader) = quorum::stranded_leader(cluster).map(Node::id)
-        && old_leader != node
-    {
-        let text =
-            format!("{node} becomes leader of term {term}. {old_leader} doesn't know that yet.");
-        return Beat::new(BeatKind::Elected, Some(node), text)
-            .with_nodes([old_leader])
-            .claiming(Claim::IsLeader(node))
-            .claiming(Claim::ActsAsLeader(old_leader));
-    }
-
-    // Nodes that have just restarted can elect one another before they hear from the rest.
-    if let Some(ahead) = cluster.running_nodes().max_by_key(|other| other.current_term())
-        && ahead.current_term() > term
-    {
-        let text = format!(
-            "{node} wins term {term}, because its voters hadn't heard that {} is in a later term.",
-            ahead.id()
-        );
-        return Beat::new(BeatKind::Elected, Some(node), text)
-            .with_nodes([ahead.id()])
-            .claiming(Claim::IsLeader(node));
-    }
-
-    let has_data =
-        cluster.machines().filter_map(Machine::store).any(|store| store.entries().len() > 0);
-    let text = if votes.of == 1 {
-        format!("{node} is the only voter, so it becomes leader of term {term}.")
-    } else if has_data {
-        format!(
-            "{node} wins a majority and becomes leader of term {term}. No committed data was lost."
-        )
-    } else {
-        format!("{node} wins a majority and becomes leader of term {term}.")
-    };
-    Beat::new(BeatKind::Elected, Some(node), text).claiming(Claim::IsLeader(node))
-}
-
-/// The caption for a node that was killed or paused, which says what that means for the cluster.
-fn caption_for_stop(cluster: &Cluster, node: NodeId, status: Status, was_leader: bool) -> Beat {
-    let state = if status == Status::Paused { "paused" } else { "down" };
-
-    let text = if let Some(explanation) = explain_missing_majority(cluster) {
-        format!("{node} is {state}. {explanation}")
-    } else if was_leader && !quorum::is_outdated(cluster, node) {
-        format!("The leader, {node}, is {state}, so its heartbeats stop.")
-    } else {
-        let QuorumCount { agree, of, .. } = quorum::best_reach(cluster);
-        match of {
-            1 => format!("{node} is {state}, but the only voter can carry on without it."),
-            _ if agree == of => {
-                format!("{node} is {state}, but all {of} voters are still running.")
-            }
-            _ => format!("{node} is {state}, but {agree} of {of} nodes are still a majority."),
-        }
-    };
-
-    Beat::new(BeatKind::Stopped, Some(node), text)
-        .claiming(Claim::Status(node, Some(status)))
-        .claiming(Claim::running_now(cluster))
-}
-
-/// The caption for a new partition, which says whether the cluster can still make progress.
-fn caption_for_partition(cluster: &Cluster) -> Beat {
-    let consequence =
-        explain_missing_majority(cluster).unwrap_or_else(|| describe_leaders_side(cluster));
-    let text = format!("The network is split. {consequence}");
-
-    let leader = quorum::current_leader(cluster).map(Node::id);
-    Beat::new(BeatKind::Cut, leader, text)
-        .claiming(Claim::HasCuts(true))
-        .claiming(leader.map_or(Claim::Leaderless, Claim::IsLeader))
-        .claiming(Claim::running_now(cluster))
-}
-
-/// Says whether the leader is on the majority's side of a partition. Assumes that one side does
-/// have a majority.
-fn describe_leaders_side(cluster: &Cluster) -> String {
-    let Some(leader) = quorum::current_leader(cluster) else {
-        return "Only the side with a majority can elect a leader.".to_string();
-    };
-
-    let id = leader.id();
-    let reachable = quorum::reach(cluster, leader);
-    let QuorumCount { agree, of, .. } = reachable;
-    if reachable.lacks() == 0 {
-        format!("The leader, {id}, can still reach a majority ({agree} of {of} nodes).")
-    } else if Extension::CheckQuorum.is_on(cluster) {
-        format!("The leader, {id}, is left with a minority ({agree} of {of} nodes).")
-    } else {
-        format!(
-            "With check-quorum off, {id} is still the leader, but it can reach only \
-             {agree} of {of} nodes."
-        )
-    }
 }
 
 /// A sentence that describes Basic Raft, which follows the paper, or else the default Raft.

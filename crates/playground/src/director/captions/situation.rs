@@ -4,11 +4,12 @@ use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, cou
 use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
 
 use super::election::Election;
-use super::{clients, extensions, requests};
+use super::{clients, extensions, real_clients, requests};
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum;
 use crate::director::queries::requests::is_waiting_watch;
+use crate::history::RealClients;
 
 /// The captions that could describe the cluster right now, and the facts needed to choose one.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +26,8 @@ pub(crate) struct Situation {
     /// Whether the leader needs a write before it can handle reads and membership changes.
     pub(crate) leader_awaits_write: bool,
     pub(crate) lacks_majority: bool,
+    /// Whether the leader is busy with a real program's request, and with nobody else's.
+    pub(crate) serves_real_client: bool,
 }
 
 /// Which processes the viewer has yet to see. The first time, each is explained step by step.
@@ -39,6 +42,7 @@ impl Situation {
     /// date.
     pub(crate) fn of(
         cluster: &Cluster,
+        real_clients: RealClients<'_>,
         is_playing: bool,
         first_time: FirstTime,
         election: &mut Election,
@@ -57,7 +61,7 @@ impl Situation {
         // Find the newest request that's stuck and the newest one that isn't.
         let mut stuck = None;
         let mut active_request = None;
-        for request in manual_requests(cluster) {
+        for request in narrated_requests(cluster, real_clients) {
             if !is_playing && let Some(beat) = requests::caption_while_paused(cluster, request) {
                 return Self { progress: Some(beat), ..Self::default() };
             }
@@ -68,7 +72,9 @@ impl Situation {
         }
 
         let situation = match leader {
-            Some(leader) => Self::with_leader(cluster, leader, active_request, first_time),
+            Some(leader) => {
+                Self::with_leader(cluster, real_clients, leader, active_request, first_time)
+            }
             None => Self::without_leader(cluster, active_request, first_time, election),
         };
         Self { stuck, ..situation }
@@ -78,6 +84,7 @@ impl Situation {
     /// there is one.
     fn with_leader(
         cluster: &Cluster,
+        real_clients: RealClients<'_>,
         leader: &Node,
         request: Option<&RequestTrace>,
         first_time: FirstTime,
@@ -89,7 +96,9 @@ impl Situation {
         }
 
         Self {
-            idle: Some(caption_for_idle(cluster, leader)),
+            idle: Some(caption_for_idle(cluster, real_clients, leader)),
+            serves_real_client: has_manual_request(cluster)
+                && narrated_requests(cluster, real_clients).next().is_none(),
             is_leader_unheard: is_first_message_in_flight(cluster, leader),
             leader_awaits_write: leader.awaits_write(),
             ..Self::default()
@@ -130,6 +139,14 @@ impl Situation {
 /// doesn't count, because nothing is holding it up.
 pub(crate) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &RequestTrace> {
     cluster.request_traces().filter(|it| it.client.is_by_hand() && !is_waiting_watch(it))
+}
+
+/// The manual requests whose progress gets captions. A real program's card shows its own.
+pub(crate) fn narrated_requests<'a>(
+    cluster: &'a Cluster,
+    real_clients: RealClients<'a>,
+) -> impl Iterator<Item = &'a RequestTrace> {
+    manual_requests(cluster).filter(move |request| !real_clients.contains(request.client))
 }
 
 pub(crate) fn has_manual_request(cluster: &Cluster) -> bool {
@@ -190,7 +207,7 @@ fn is_first_message_in_flight(cluster: &Cluster, leader: &Node) -> bool {
 }
 
 /// The caption for a cluster that has a working leader and no manual request in progress.
-fn caption_for_idle(cluster: &Cluster, leader: &Node) -> Beat {
+fn caption_for_idle(cluster: &Cluster, real_clients: RealClients<'_>, leader: &Node) -> Beat {
     // The code in `clients` loads later, and an election mustn't wait for it.
     if !cluster.actors().is_empty()
         && let Some(beat) = clients::caption_if_lock_drains(cluster, leader.id())
@@ -198,6 +215,11 @@ fn caption_for_idle(cluster: &Cluster, leader: &Node) -> Beat {
         return beat;
     }
     if let Some(beat) = caption_if_partitioned(cluster, leader) {
+        return beat;
+    }
+    if !real_clients.shown.is_empty()
+        && let Some(beat) = real_clients::caption_if_lock_drains(cluster, real_clients)
+    {
         return beat;
     }
 

@@ -4,11 +4,12 @@ use kvorum_raft::{Message, Node, NodeId, Position};
 use kvorum_sim::cluster::{Body, Cluster, Hop, Machine, RequestId, RequestTrace, Status};
 
 use super::requests;
-use super::situation::manual_requests;
+use super::situation::{manual_requests, narrated_requests};
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum;
 use crate::director::queries::requests::{has_entry, hops_newest_first, last_hop, latest_target};
+use crate::history::RealClients;
 
 /// A pending request that a leader has appended to its log.
 struct Proposal<'a> {
@@ -18,8 +19,11 @@ struct Proposal<'a> {
 }
 
 /// The newest manual request, if a leader has appended it and is waiting for it to commit.
-fn latest_proposal(cluster: &Cluster) -> Option<Proposal<'_>> {
-    let request = manual_requests(cluster).last()?;
+fn latest_proposal<'a>(
+    cluster: &'a Cluster,
+    real_clients: RealClients<'a>,
+) -> Option<Proposal<'a>> {
+    let request = narrated_requests(cluster, real_clients).last()?;
     let Hop::Appended { by, position } = last_hop(request)? else { return None };
     Some(Proposal { request, leader: by, entry: position })
 }
@@ -31,8 +35,8 @@ fn holders(cluster: &Cluster, entry: Position) -> Vec<NodeId> {
 
 /// The caption for a write that has reached every node on the minority's side of a partition.
 #[inline(never)]
-pub(crate) fn minority_write(cluster: &Cluster) -> Option<Beat> {
-    let Proposal { request, leader, entry } = latest_proposal(cluster)?;
+pub(crate) fn minority_write(cluster: &Cluster, real_clients: RealClients<'_>) -> Option<Beat> {
+    let Proposal { request, leader, entry } = latest_proposal(cluster, real_clients)?;
     let needed = requests::shortfall(cluster, request)?.needed;
     if !quorum::majority_exists(cluster) {
         return None;
@@ -60,8 +64,12 @@ pub(crate) fn minority_write(cluster: &Cluster) -> Option<Beat> {
 
 /// The caption for a leader that has crashed with the only copy of a write.
 #[inline(never)]
-pub(crate) fn unreplicated_write(cluster: &Cluster, crashed: NodeId) -> Option<Beat> {
-    let Proposal { request, entry, .. } = latest_proposal(cluster)?;
+pub(crate) fn unreplicated_write(
+    cluster: &Cluster,
+    real_clients: RealClients<'_>,
+    crashed: NodeId,
+) -> Option<Beat> {
+    let Proposal { request, entry, .. } = latest_proposal(cluster, real_clients)?;
     if holders(cluster, entry) != [crashed] || has_entries_in_flight(cluster, crashed) {
         return None;
     }

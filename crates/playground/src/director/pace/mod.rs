@@ -27,6 +27,9 @@ const IDLE_TIMEOUT_TIME: RealTime = RealTime::from_millis(3_500);
 /// The real time that an election timeout takes in a cluster that's waiting for an election.
 const AWAITED_TIMEOUT_TIME: RealTime = RealTime::from_millis(2_200);
 
+/// The real time that a message takes for a real program's request.
+const HURRIED_FLIGHT: RealTime = RealTime::from_millis(120);
+
 /// The speed at which playback skips through a client's timeouts.
 const CLIENT_TIMER_SCALE: TimeScale = TimeScale::new(400);
 
@@ -68,6 +71,8 @@ pub(super) struct PaceRequest {
     pub(super) needs_slow_motion: bool,
     /// Whether the viewer has yet to see a write commit.
     pub(super) is_first_write: bool,
+    /// Whether the messages belong to a real program, whose next request will come soon.
+    pub(super) is_hurried: bool,
 }
 
 impl Pace {
@@ -91,14 +96,18 @@ impl Pace {
 
     /// Chooses the speed for the next tick.
     pub(super) fn tick(&mut self, cluster: &Cluster, request: PaceRequest) -> TimeScale {
-        let PaceRequest { is_lesson_waiting, needs_slow_motion, is_first_write } = request;
+        let PaceRequest { is_lesson_waiting, needs_slow_motion, is_first_write, is_hurried } =
+            request;
         if self.is_lesson_waiting != is_lesson_waiting {
             self.is_lesson_waiting = is_lesson_waiting;
             self.forget_activity();
         }
-        let activity = *self
-            .activity
-            .get_or_insert_with(|| Activity::of(cluster, is_lesson_waiting, is_first_write));
+        let activity = *self.activity.get_or_insert_with(|| {
+            match Activity::of(cluster, is_lesson_waiting, is_first_write) {
+                Activity::Messages(_) if is_hurried => Activity::Messages(HURRIED_FLIGHT),
+                activity => activity,
+            }
+        });
 
         let is_viewer_waiting =
             is_lesson_waiting || (!needs_slow_motion && has_manual_request(cluster));

@@ -60,6 +60,14 @@ pub(crate) fn held_locks<'a>(
     })
 }
 
+/// Whether one of the latest keys that expire in real time has had its lifetime `since` this index.
+#[inline(never)]
+pub(crate) fn has_real_lifetime(cluster: &Cluster, since: Revision) -> bool {
+    let Some(store) = committed_store(cluster) else { return false };
+    let keys = store.keys_with_lifetimes(TtlClock::Real).take(MAX_LOCKS);
+    keys.filter_map(|key| store.stored(key)?.lifetime).any(|lifetime| lifetime.since == since)
+}
+
 /// The lock that a client wrongly believes it holds, and its old token.
 pub(crate) fn stale_lock<'a>(cluster: &Cluster, actor: &'a Actor) -> Option<(&'a Key, Revision)> {
     let Belief::Holds { lock, token } = &actor.belief else { return None };

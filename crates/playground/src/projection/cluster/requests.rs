@@ -5,9 +5,10 @@ use kvorum_raft::{Index, NodeId, Role, count};
 use kvorum_sim::check::{Evidence, Property};
 use kvorum_sim::cluster::{Cluster, RequestTrace};
 
+use crate::history::RealClients;
 use crate::history::playback::{Playback, newest_first, request_filter};
 use crate::projection::request_trace::{
-    ReplicaCounter, mark_if_stale, request_facts, request_trace,
+    ReplicaCounter, mark_if_stale, named_request_trace, request_facts,
 };
 use crate::view::{RequestFacts, RequestTraceView};
 
@@ -49,7 +50,10 @@ pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
 }
 
 /// Builds the hop-by-hop views of the latest manual requests.
-pub(super) fn trace_views(playback: &Playback) -> Vec<RequestTraceView> {
+pub(super) fn trace_views(
+    playback: &Playback,
+    real_clients: RealClients<'_>,
+) -> Vec<RequestTraceView> {
     let cluster = playback.run.cluster();
 
     // A program may not use a leader or a majority, so we only count replicas for built-in Raft.
@@ -57,8 +61,9 @@ pub(super) fn trace_views(playback: &Playback) -> Vec<RequestTraceView> {
     let replica_counter: Option<ReplicaCounter> =
         if cluster.has_programs() { None } else { Some(&count_in_cluster) };
 
-    let trace_view = |request| {
-        let mut view = request_trace(request, cluster.now(), replica_counter);
+    let trace_view = |request: &RequestTrace| {
+        let name = real_clients.sender_of_request(request.client, request.id);
+        let mut view = named_request_trace(request, name, cluster.now(), replica_counter);
         mark_if_stale(&mut view, &playback.operation_history.stale_reads);
         view
     };

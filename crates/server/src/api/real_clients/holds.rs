@@ -32,6 +32,7 @@ struct Hold {
     /// one may describe the key as it was before.
     last_earlier_request: u64,
     taken_at: Instant,
+    renewed_at: Instant,
     lost_at: Option<Instant>,
 }
 
@@ -40,12 +41,15 @@ impl Holds {
     pub(super) fn take(&mut self, key: &Key, revision: Revision, last_request: u64, now: Instant) {
         let previous = self.0.extract_if(.., |hold| hold.key == *key).next();
         let hold = match previous {
-            Some(hold) if hold.revision == revision => Hold { lost_at: None, ..hold },
+            Some(hold) if hold.revision == revision => {
+                Hold { renewed_at: now, lost_at: None, ..hold }
+            }
             _ => Hold {
                 key: key.clone(),
                 revision,
                 last_earlier_request: last_request,
                 taken_at: now,
+                renewed_at: now,
                 lost_at: None,
             },
         };
@@ -101,14 +105,22 @@ impl Holds {
         self.0.iter().filter(needs_watch).map(|hold| (hold.key.clone(), hold.revision))
     }
 
-    pub(super) fn report(&self) -> Vec<KeyHold> {
+    pub(super) fn report(&self, now: Instant) -> Vec<KeyHold> {
         let to_report = |hold: &Hold| KeyHold {
             key: hold.key.clone(),
             revision: hold.revision,
+            age_ms: rounded_age_ms(hold.lost_at.unwrap_or(now) - hold.renewed_at),
             is_lost: hold.lost_at.is_some(),
         };
         self.0.iter().map(to_report).collect()
     }
+}
+
+/// Rounds an age down, because every change to it sends a report to each tab.
+fn rounded_age_ms(age: Duration) -> u64 {
+    let step_ms = if age < Duration::from_secs(10) { 200 } else { 1_000 };
+    let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+    age_ms - age_ms % step_ms
 }
 
 /// The key that the response to `route` is about, unless that response may be out of date.

@@ -18,7 +18,7 @@ pub(super) enum Progress {
 
 pub(super) fn target_label(target: &WatchTarget) -> String {
     match target {
-        WatchTarget::Key(key) => key.as_str().to_string(),
+        WatchTarget::Key(key) => key.shown().to_string(),
         WatchTarget::Prefix(prefix) => prefix_label(&prefix.text),
     }
 }

@@ -95,6 +95,8 @@ impl RealClients {
         if !is_reserved {
             let first_index = store.reserve_client(client).await?;
             self.roster().set_first_index(client, first_index);
+            // A tab that got the request first would describe it without the name.
+            self.publish_report();
         }
         Some(client)
     }
@@ -119,16 +121,21 @@ impl RealClients {
             let held_keys = self.roster().keys_to_watch(now);
             watches.update(held_keys, self, &store);
 
-            let report = self.roster().report();
-            let is_empty = report.is_empty();
-            if *self.0.reports.borrow() != report {
-                self.0.reports.send_replace(report);
-            }
-
+            self.publish_report();
+            let is_empty = self.0.reports.borrow().is_empty();
             if is_empty {
                 self.0.arrival.notified().await;
             }
             sleep(PUBLISH_INTERVAL).await;
+        }
+    }
+
+    fn publish_report(&self) {
+        // Holding the lock keeps an older report from replacing a newer one.
+        let roster = self.roster();
+        let report = roster.report(Instant::now());
+        if *self.0.reports.borrow() != report {
+            self.0.reports.send_replace(report);
         }
     }
 

@@ -68,12 +68,12 @@ impl Member {
             && !self.holds.has_any_within(CROWDED_IDLE_TIMEOUT, now)
     }
 
-    fn report(&self) -> RealClient {
+    fn report(&self, now: Instant) -> RealClient {
         RealClient {
             name: self.name.clone(),
             id: self.id,
             first_index: self.first_index,
-            holds: self.holds.report(),
+            holds: self.holds.report(now),
             watching: self.watches.values().next_back().cloned(),
             request: request_label(&self.latest.route),
             request_state: request_state(&self.latest.route, self.latest.progress),
@@ -244,7 +244,7 @@ impl Roster {
         self.members.iter().flat_map(|member| member.holds.keys_to_watch(now)).collect()
     }
 
-    pub(super) fn report(&self) -> Vec<RealClient> {
-        self.members.iter().map(Member::report).collect()
+    pub(super) fn report(&self, now: Instant) -> Vec<RealClient> {
+        self.members.iter().map(|member| member.report(now)).collect()
     }
 }

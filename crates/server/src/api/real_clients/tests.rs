@@ -47,11 +47,11 @@ impl Scene {
     }
 
     fn card(&self, name: &str) -> RealClient {
-        self.roster.report().into_iter().find(|client| client.name == name).unwrap()
+        self.roster.report(self.now).into_iter().find(|client| client.name == name).unwrap()
     }
 
     fn names(&self) -> Vec<String> {
-        self.roster.report().into_iter().map(|client| client.name).collect()
+        self.roster.report(self.now).into_iter().map(|client| client.name).collect()
     }
 
     fn holds(&self, name: &str) -> Vec<String> {
@@ -87,6 +87,17 @@ fn a_transaction_holds_the_keys_that_it_gives_a_lifetime() {
     scene.finish(request, &CurlAnswer::new(200, r#"{"status":"success","revision":7}"#.into()));
 
     assert_eq!(scene.holds("Ada"), ["b #7"]);
+}
+
+#[test]
+fn a_hold_ages_until_it_is_renewed() {
+    let mut scene = Scene::with_holder();
+
+    scene.wait(3);
+    assert_eq!(scene.card("Ada").holds[0].age_ms, 3_000);
+
+    scene.request("Ada", "renew?key=lock&revision=2", 200, 2);
+    assert_eq!(scene.card("Ada").holds[0].age_ms, 0);
 }
 
 #[test]
@@ -244,5 +255,5 @@ fn a_report_stays_small_whatever_the_requests_contain() {
     scene.begin("Ada", &format!("set?key=k&value={long}"));
     scene.begin("Bob", &format!("watch?prefix={long}"));
 
-    assert!(kvorum_server_protocol::write(&scene.roster.report()).len() < 500);
+    assert!(kvorum_server_protocol::write(&scene.roster.report(scene.now)).len() < 500);
 }

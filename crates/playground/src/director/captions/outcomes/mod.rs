@@ -63,6 +63,16 @@ impl RequestRecord {
     }
 }
 
+/// A request that has finished.
+pub(crate) struct Response<'a> {
+    pub(crate) id: RequestId,
+    pub(crate) client: ClientId,
+    /// What to call the client, unless it's the user's own.
+    pub(crate) name: String,
+    pub(crate) operation: &'a Operation,
+    pub(crate) answer: &'a Answer,
+}
+
 impl Outcomes {
     /// Adds a step to a request's history, and starts that history if the request is new.
     #[inline(never)]
@@ -120,32 +130,30 @@ impl Outcomes {
         self.records.iter().find(|record| record.id == id)
     }
 
+    /// The entry with which a write took effect or was rejected.
+    pub(crate) fn applied_entry(&self, id: RequestId) -> Option<Position> {
+        self.find(id)?.applied
+    }
+
     /// The caption for a request that has finished, whether it succeeded, failed, or timed out.
     #[inline(never)]
-    pub(crate) fn caption_for_response(
-        &self,
-        cluster: &Cluster,
-        id: RequestId,
-        client: ClientId,
-        operation: &Operation,
-        answer: &Answer,
-    ) -> Beat {
+    pub(crate) fn caption_for_response(&self, cluster: &Cluster, response: &Response<'_>) -> Beat {
+        let Response { id, operation, answer, .. } = *response;
         let record = self.find(id);
         if matches!(answer, Answer::Unknown | Answer::Unread) {
-            return timeouts::caption(cluster, client, operation, record).with_request(id);
+            return timeouts::caption(cluster, response, record).with_request(id);
         }
 
         let is_retried = record.is_some_and(|record| record.is_retried);
         let race = record.and_then(|record| self.describe_race(cluster, record));
 
-        let beat =
-            if let Some(beat) = caption_for_result(client, operation, answer, is_retried, race) {
-                beat
-            } else if let (Operation::Change(change), Answer::Changed) = (operation, answer) {
-                caption_for_completed_change(cluster, change)
-            } else {
-                caption_for_other_response(client, operation, answer)
-            };
+        let beat = if let Some(beat) = caption_for_result(response, is_retried, race) {
+            beat
+        } else if let (Operation::Change(change), Answer::Changed) = (operation, answer) {
+            caption_for_completed_change(cluster, change)
+        } else {
+            caption_for_other_response(response)
+        };
 
         let entry = record.and_then(|record| record.entry_to_highlight(cluster, beat.kind));
         beat.with_entry(entry).with_request(id)
@@ -154,38 +162,36 @@ impl Outcomes {
 
 /// Names a request at the start of a sentence, as in ``The write `city = Oslo` ``. The client is
 /// mentioned unless it's the user's own.
-fn noun_phrase(client: ClientId, operation: &Operation) -> String {
+fn noun_phrase(Response { client, name, operation, .. }: &Response<'_>) -> String {
     let noun = if operation.assignment().is_some() { "write" } else { "request" };
-    let from_client = if client.is_own() { String::new() } else { format!(" from {client}") };
+    let from_client = if client.is_own() { String::new() } else { format!(" from {name}") };
     format!("The {noun} {}{from_client}", operation_label(operation))
 }
 
 /// The caption for a read or write with an ordinary result, such as "You read `city = Oslo`."
 fn caption_for_result(
-    client: ClientId,
-    operation: &Operation,
-    answer: &Answer,
+    Response { client, name, operation, answer, .. }: &Response<'_>,
     is_retried: bool,
     race: Option<&str>,
 ) -> Option<Beat> {
     let (kind, text_after_name) = describe_result(operation, answer, is_retried, race)?;
-    let name = if client.is_own() { "You".to_string() } else { client.to_string() };
+    let name = if client.is_own() { "You" } else { name };
 
     let mut beat = Beat::new(kind, None, format!("{name} {text_after_name}"));
-    beat.of_client = Some((client.into(), text_after_name));
+    beat.of_client = Some(((*client).into(), text_after_name));
     Some(beat)
 }
 
 /// The fallback caption, which simply quotes the response.
-fn caption_for_other_response(client: ClientId, operation: &Operation, answer: &Answer) -> Beat {
-    let mut response = answer.to_string();
-    if response.contains('`') {
-        response = code(&response);
+fn caption_for_other_response(response: &Response<'_>) -> Beat {
+    let mut answer = response.answer.to_string();
+    if answer.contains('`') {
+        answer = code(&answer);
     }
 
-    let text = format!("{} got this response: {response}.", noun_phrase(client, operation));
+    let text = format!("{} got this response: {answer}.", noun_phrase(response));
     let mut beat = Beat::new(BeatKind::Event, None, text);
-    if let Operation::Change(change) = operation {
+    if let Operation::Change(change) = response.operation {
         beat.subject.add_change(change);
     }
     beat

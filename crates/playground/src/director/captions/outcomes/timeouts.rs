@@ -3,11 +3,10 @@
 //! The client can't tell what became of its write, but the viewer can see every log. The caption
 //! therefore goes by the logs alone, whether or not there's a leader.
 
-use kvorum_raft::store::ClientId;
 use kvorum_raft::{Node, NodeId, Position};
 use kvorum_sim::cluster::{Body, Cluster, Operation};
 
-use super::{RequestRecord, noun_phrase};
+use super::{RequestRecord, Response, noun_phrase};
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind};
 use crate::director::queries::fate::{self, Fate};
@@ -17,13 +16,13 @@ use crate::director::queries::quorum;
 /// own.
 pub(super) fn caption(
     cluster: &Cluster,
-    client: ClientId,
-    operation: &Operation,
+    response: &Response<'_>,
     record: Option<&RequestRecord>,
 ) -> Beat {
+    let Response { client, operation, .. } = *response;
     let kind = if client.is_own() { BeatKind::GaveUp } else { BeatKind::Event };
     let beat = |ending: &str, entry| {
-        let text = format!("{} timed out{ending}", noun_phrase(client, operation));
+        let text = format!("{} timed out{ending}", noun_phrase(response));
         Beat::new(kind, None, text).with_entry(entry)
     };
     let latest_entry = record.and_then(|record| record.entry_to_highlight(cluster, kind));

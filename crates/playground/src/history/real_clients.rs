@@ -1,0 +1,82 @@
+//! Finds out which real program is behind a client, a request, or a log entry.
+//!
+//! A run records a program's requests under a number, such as `c100`. Its name comes from the
+//! server's reports, so whatever describes a request asks [`RealClients`] for it.
+
+use kvorum_raft::store::{ClientId, Request, Revision};
+use kvorum_raft::{Index, Payload};
+use kvorum_script::RealClient;
+use kvorum_sim::cluster::{Cluster, FactKind, Hop, Machine, RequestId};
+
+use super::LogLine;
+use super::playback::Playback;
+
+/// The real programs that are using a cluster. By default, there are none.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RealClients<'a> {
+    /// The programs as they were at the instant that's shown.
+    pub(crate) shown: &'a [RealClient],
+    /// The programs in the latest report, since a name can arrive after its first request.
+    pub(crate) latest: &'a [RealClient],
+    pub(crate) playback: Option<&'a Playback>,
+}
+
+impl<'a> RealClients<'a> {
+    fn find(self, id: ClientId) -> Option<&'a RealClient> {
+        let mut clients = self.shown.iter().chain(self.latest);
+        clients.find(|client| client.id == id && client.first_index.is_some())
+    }
+
+    /// Whether this client sends a program's requests.
+    pub fn contains(self, id: ClientId) -> bool {
+        self.find(id).is_some()
+    }
+
+    /// A program's name, which is marked if a simulated client has the same one.
+    pub(crate) fn name(self, client: &RealClient) -> String {
+        let actors = self.playback.map_or(&[][..], |playback| playback.run.cluster().actors());
+        if actors.iter().any(|actor| actor.name.as_str().eq_ignore_ascii_case(&client.name)) {
+            return format!("{} (HTTP)", client.name);
+        }
+        client.name.clone()
+    }
+
+    pub(crate) fn name_of(self, id: ClientId) -> Option<String> {
+        Some(self.name(self.find(id)?))
+    }
+
+    /// The name of the program that sent a request through `id`, unless the request is from a time
+    /// when that client was someone else's.
+    pub(crate) fn sender_of_request(self, id: ClientId, request: RequestId) -> Option<String> {
+        let client = self.find(id)?;
+
+        let is_predecessors = |fact: &FactKind| {
+            let FactKind::Request { id: other, client: sender, hop, .. } = fact else {
+                return false;
+            };
+            let Hop::Appended { position, .. } = hop else { return false };
+            *sender == id && *other >= request && Some(position.index) < client.first_index
+        };
+        let mut facts = self.playback?.event_log.lines(0, 0).filter_map(LogLine::fact);
+        (!facts.any(is_predecessors)).then(|| self.name(client))
+    }
+
+    /// The program whose write or renewal has this revision, and its name.
+    pub(crate) fn writer_of(self, revision: Revision) -> Option<(ClientId, String)> {
+        let request = committed_request(self.playback?.run.cluster(), revision)?;
+        let client = self.find(request.session.client)?;
+        (Index::new(revision.0) >= client.first_index).then(|| (client.id, self.name(client)))
+    }
+}
+
+/// The request whose entry has this revision, unless every node has compacted it.
+pub(crate) fn committed_request(cluster: &Cluster, revision: Revision) -> Option<Request> {
+    let index = Index::new(revision.0)?;
+    let nodes = cluster.machines().filter_map(Machine::node);
+    let entry = nodes
+        .filter(|node| node.commit_index() >= Some(index))
+        .find_map(|node| node.log().get(index))?;
+
+    let Payload::Command(data) = &entry.payload else { return None };
+    Request::decode(data.as_bytes())
+}
