@@ -12,13 +12,14 @@ use crate::files::path;
 const SKIPPED_FOLDERS: [&str; 3] = ["dist", "node_modules", "target"];
 
 /// The folders whose ignored tests are run by a step in `xtask/src/tasks/test`.
-const FOLDERS_WITH_IGNORED_TESTS: [&str; 6] = [
+const FOLDERS_WITH_IGNORED_TESTS: [&str; 7] = [
     "crates/cli/tests/server",
     "crates/js/tests/programs/raft",
     "crates/lab",
     "crates/trace",
     "tests/cli",
     "tests/e2e",
+    "tests/store",
 ];
 
 /// The tests that Cargo finds by themselves, other than in `lib.rs` and `main.rs`.
