@@ -121,7 +121,7 @@ fn skips_library_tests(manifest: &Path) -> bool {
 
 #[test]
 fn a_library_whose_tests_are_switched_off_has_none() {
-    let packages = ["crates", "tests/support"].map(|folder| list_entries(&path(folder))).concat();
+    let packages = ["crates", "tests/support"].map(|folder| list_entries(path(folder))).concat();
     let sources: Vec<_> = packages
         .iter()
         .filter(|package| skips_library_tests(&package.join("Cargo.toml")))

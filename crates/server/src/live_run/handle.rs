@@ -26,14 +26,14 @@ pub(crate) type ToPage = mpsc::Sender<Outgoing>;
 
 /// A message that's waiting to be sent to a tab.
 pub(crate) enum Outgoing {
-    Message(FromServer),
+    Message(Box<FromServer>),
     /// An entire run. It's encoded later, so that a large one doesn't hold up the cluster's thread.
     WholeRun(Box<WholeRun>),
 }
 
 impl<T: Into<FromServer>> From<T> for Outgoing {
     fn from(message: T) -> Self {
-        Self::Message(message.into())
+        Self::Message(Box::new(message.into()))
     }
 }
 

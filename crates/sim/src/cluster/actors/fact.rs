@@ -154,12 +154,8 @@ fn write_belief(f: &mut fmt::Formatter<'_>, name: &ActorName, belief: &Belief) -
     match belief {
         Belief::Nothing => write!(f, "knows nothing yet."),
         Belief::Counter { key, read, .. } => {
-            write!(
-                f,
-                "reads `{key} = {read}`, and will write {}.",
-                read.saturating_add(1),
-                key = key.shown()
-            )
+            let next = read.saturating_add(1);
+            write!(f, "reads `{} = {read}`, and will write {next}.", key.shown())
         }
         Belief::Incremented { key, read } => {
             write!(f, "has saved `{key} = {}`.", read.saturating_add(1), key = key.shown())
@@ -180,11 +176,7 @@ fn write_belief(f: &mut fmt::Formatter<'_>, name: &ActorName, belief: &Belief) -
         }
         Belief::Free { lock } => write!(f, "sees that `{lock}` is free.", lock = lock.shown()),
         Belief::LostLock { lock, token } => {
-            write!(
-                f,
-                "learns that the token {token} no longer holds `{lock}`.",
-                lock = lock.shown()
-            )
+            write!(f, "learns that the token {token} no longer holds `{}`.", lock.shown())
         }
         Belief::Released { lock } => write!(f, "has released `{lock}`.", lock = lock.shown()),
         Belief::Sees(readings) => {

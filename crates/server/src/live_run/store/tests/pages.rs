@@ -39,9 +39,11 @@ impl Tab {
 
     fn next(&mut self) -> Option<ToFollower> {
         match self.queue.try_recv().ok()? {
-            Outgoing::Message(FromServer::Follower(message)) => Some(message),
+            Outgoing::Message(message) => match *message {
+                FromServer::Follower(message) => Some(message),
+                other => panic!("{other:?}"),
+            },
             Outgoing::WholeRun(run) => Some((*run).into()),
-            Outgoing::Message(message) => panic!("{message:?}"),
         }
     }
 }
