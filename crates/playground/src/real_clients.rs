@@ -9,8 +9,8 @@ use std::collections::VecDeque;
 use kvorum_raft::store::ClientId;
 use kvorum_script::{KeyHold, RealClient, RequestState};
 
-use crate::history::RealClients;
 use crate::history::run::ShownRun;
+use crate::history::{RealClients, index_of_revision};
 use crate::view::labels::key_label;
 use crate::view::{ActivityView, BeliefView, ClientView, HeldKey, LifetimeView, Tone, View};
 use crate::{Playground, RunId};
@@ -102,8 +102,10 @@ impl Playground {
 
             // A report can be slightly ahead of the picture, or behind it.
             let Some((applied, store)) = self.cluster().latest_store() else { continue };
-            for hold in client.holds.iter_mut().filter(|hold| hold.revision.0 <= applied.get()) {
-                hold.is_lost = store.revision_of(&hold.key) != hold.revision;
+            for hold in &mut client.holds {
+                if index_of_revision(self.cluster(), hold.revision) <= applied.get() {
+                    hold.is_lost = store.revision_of(&hold.key) != hold.revision;
+                }
             }
         }
         add_cards(&clients, view);

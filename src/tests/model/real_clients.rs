@@ -206,6 +206,26 @@ fn the_captions_tell_of_an_expiry_a_takeover_and_a_late_write() {
 }
 
 #[test]
+fn the_captions_of_a_restored_store_give_revisions_instead_of_indexes() {
+    const OFFSET: u64 = 1_000;
+    let mut shop = Workshop::new();
+    server(&mut shop.world).skip_revisions(OFFSET);
+
+    let token = OFFSET + shop.ask("Ada", "set?key=lock&value=@Ada-9f4b&ttl=5s&revision=0");
+    shop.watch(5);
+    shop.expire_lock(token);
+    let new_token = OFFSET + shop.ask("Bob", "set?key=lock&value=@Bob-1bf8&ttl=5s&revision=0");
+    shop.watch(12);
+
+    for caption in [
+        format!("Ada took `lock`. The revision of that write, #{token}, is the token."),
+        format!("Bob took over `lock` from Ada. The new token is #{new_token}."),
+    ] {
+        assert!(shop.captions.contains(&caption), "{:#?}", shop.captions);
+    }
+}
+
+#[test]
 fn a_worker_has_its_name_in_the_event_log_and_the_list_of_requests() {
     let mut shop = Workshop::new();
 

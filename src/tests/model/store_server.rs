@@ -39,6 +39,13 @@ impl StoreServer {
         answer.body
     }
 
+    /// Offsets new revisions, as a server does when it's restored from a backup.
+    pub(super) fn skip_revisions(&mut self, offset: u64) {
+        self.feed.advance_past_tabs(&mut self.playground);
+        let action = kvorum_sim::cluster::Action::RevisionOffset(offset);
+        self.playground.apply(kvorum_playground::Input::Act(action)).expect("a valid offset");
+    }
+
     pub(super) fn drop_history(&mut self) {
         self.feed.finish_run(&mut self.playground);
         assert!(self.playground.begin_next_run());

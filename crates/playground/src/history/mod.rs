@@ -38,4 +38,4 @@ pub use limits::Limit;
 pub use names::tidy;
 pub use program::Program;
 pub use real_clients::RealClients;
-pub(crate) use real_clients::committed_request;
+pub(crate) use real_clients::{committed_request, index_of_revision};

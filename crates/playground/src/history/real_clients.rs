@@ -63,15 +63,22 @@ impl<'a> RealClients<'a> {
 
     /// The program whose write or renewal has this revision, and its name.
     pub(crate) fn writer_of(self, revision: Revision) -> Option<(ClientId, String)> {
-        let request = committed_request(self.playback?.run.cluster(), revision)?;
+        let cluster = self.playback?.run.cluster();
+        let request = committed_request(cluster, revision)?;
         let client = self.find(request.session.client)?;
-        (Index::new(revision.0) >= client.first_index).then(|| (client.id, self.name(client)))
+        let index = Index::new(index_of_revision(cluster, revision));
+        (index >= client.first_index).then(|| (client.id, self.name(client)))
     }
+}
+
+/// The index of the entry that has this revision. The two differ only after a store is restored.
+pub(crate) fn index_of_revision(cluster: &Cluster, revision: Revision) -> u64 {
+    revision.0.checked_sub(cluster.revision_offset()).unwrap_or(revision.0)
 }
 
 /// The request whose entry has this revision, unless every node has compacted it.
 pub(crate) fn committed_request(cluster: &Cluster, revision: Revision) -> Option<Request> {
-    let index = Index::new(revision.0)?;
+    let index = Index::new(index_of_revision(cluster, revision))?;
     let nodes = cluster.machines().filter_map(Machine::node);
     let entry = nodes
         .filter(|node| node.commit_index() >= Some(index))

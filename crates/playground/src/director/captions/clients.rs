@@ -16,9 +16,10 @@ use super::summary;
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{About, Beat, BeatKind};
 use crate::director::queries::clients::{
-    ClientClaim, committed_store, find_entry, half_transfer, held_locks, stale_lock,
+    ClientClaim, committed_store, find_entry, half_transfer, held_locks, revision_of_entry,
+    stale_lock,
 };
-use crate::history::LogLine;
+use crate::history::{LogLine, index_of_revision};
 use crate::view::code;
 use crate::view::labels::value_label;
 
@@ -45,13 +46,13 @@ pub(super) fn caption_for_fact(
             let actor = cluster.actor(fact.client)?;
             let mut beat = match belief {
                 Belief::Holds { lock, .. } if response.operation.key() != Some(lock) => {
-                    caption_for_locked_write(actor, response)?
+                    caption_for_locked_write(cluster, actor, response)?
                 }
                 _ if *is_news => caption_for_belief(cluster, actor, response, belief)?,
                 _ => return None,
             };
             if let Some(revision) = written_revision(response) {
-                beat.subject.add_committed(revision.0);
+                beat.subject.add_committed(index_of_revision(cluster, revision));
             }
             Some(beat)
         }
@@ -168,19 +169,19 @@ fn caption_for_half_transfer(
     beat.claiming(Claim::Client(client, ClientClaim::IsMidTransfer))
 }
 
-/// The revision that a successful write gave its keys, which is the index of its entry.
+/// The revision that a successful write gave its keys.
 fn written_revision(response: &Response) -> Option<Revision> {
     response.revision.filter(|_| response.answer == Answer::Outcome(Outcome::Written))
 }
 
 /// Whether this response acknowledges a write that has had a caption for the harm that it did.
-fn has_done_harm(actor: &Actor, response: &Response) -> bool {
-    let harmful = actor.anomaly.as_ref().map(|(index, _)| Revision(index.get()));
+fn has_done_harm(cluster: &Cluster, actor: &Actor, response: &Response) -> bool {
+    let harmful = actor.anomaly.as_ref().map(|(index, _)| revision_of_entry(cluster, *index));
     harmful.is_some() && harmful == written_revision(response)
 }
 
-fn caption_for_locked_write(actor: &Actor, response: &Response) -> Option<Beat> {
-    if written_revision(response).is_none() || has_done_harm(actor, response) {
+fn caption_for_locked_write(cluster: &Cluster, actor: &Actor, response: &Response) -> Option<Beat> {
+    if written_revision(response).is_none() || has_done_harm(cluster, actor, response) {
         return None;
     }
 
@@ -218,7 +219,7 @@ fn caption_for_belief(
         Belief::Incremented { key, read } => {
             // Good news about either of two racing writes would hide the lost update.
             let current = committed_store(cluster)?.revision_of(key);
-            if has_done_harm(actor, response) || response.revision != Some(current) {
+            if has_done_harm(cluster, actor, response) || response.revision != Some(current) {
                 return None;
             }
             let next = read.saturating_add(1);
@@ -239,7 +240,7 @@ fn caption_for_belief(
         ),
 
         Belief::Holds { lock, token } => {
-            (Lock, format!("{name} {}", describe_taking(lock, *token)))
+            (Lock, format!("{name} {}", describe_taking(cluster, lock, *token)))
         }
         Belief::HeldBy { lock, holder, .. } => {
             (Lock, format!("{name} {}", describe_waiting(lock, holder)))
@@ -277,8 +278,12 @@ fn caption_for_belief(
     Some(beat(kind, actor.id, text))
 }
 
-pub(super) fn describe_taking(lock: &Key, token: Revision) -> String {
-    format!("took {}. The index of that entry, #{token}, is the token.", code(&lock.shown()))
+pub(super) fn describe_taking(cluster: &Cluster, lock: &Key, token: Revision) -> String {
+    let lock = code(&lock.shown());
+    if cluster.revision_offset() > 0 {
+        return format!("took {lock}. The revision of that write, #{token}, is the token.");
+    }
+    format!("took {lock}. The index of that entry, #{token}, is the token.")
 }
 
 fn describe_waiting(lock: &Key, holder: &Value) -> String {
@@ -323,7 +328,8 @@ fn caption_for_sight(cluster: &Cluster, watcher: &Actor, readings: &[Reading]) -
         |key: &Key, revision| readings.iter().any(|it| it.key == *key && it.revision == revision);
     let seen_half = cluster.actors().iter().find_map(|sender| {
         let (index, Transfer { from, to, .. }) = half_transfer(sender)?;
-        let is_seen = has_seen(&from.key, Revision(index.get())) && has_seen(&to.key, to.revision);
+        let is_seen = has_seen(&from.key, revision_of_entry(cluster, index))
+            && has_seen(&to.key, to.revision);
         is_seen.then_some((sender, index))
     });
     let Some((sender, index)) = seen_half else {

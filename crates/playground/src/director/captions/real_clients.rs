@@ -14,7 +14,7 @@ use super::outcomes::{Outcomes, Response};
 use super::requests::pair_label;
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind};
-use crate::director::queries::clients::{committed_store, find_entry};
+use crate::director::queries::clients::{committed_store, find_entry, revision_of_entry};
 use crate::history::{RealClients, committed_request};
 use crate::view::labels::takes_lock;
 use crate::view::{code, name_in_sentence};
@@ -116,10 +116,10 @@ impl RealLocks {
         if let Answer::Outcome(outcome) = answer
             && let Some(lock_use) = operation.command().and_then(|it| LockUse::of(cluster, it))
         {
-            let revision = Revision(entry?.index.get());
+            let revision = revision_of_entry(cluster, entry?.index);
             let (kind, text) = match outcome {
                 Outcome::Written | Outcome::Deleted => {
-                    self.describe_success(response, lock_use, revision)?
+                    self.describe_success(cluster, response, lock_use, revision)?
                 }
                 Outcome::Unmet(unmet) => {
                     describe_rejection(real_clients, response, lock_use, unmet.revision)?
@@ -149,9 +149,10 @@ impl RealLocks {
         Some(beat)
     }
 
-    /// `revision` is the index of the request's own entry.
+    /// `revision` is the one that the request's own entry gave its keys.
     fn describe_success(
         &mut self,
+        cluster: &Cluster,
         Response { client, name, .. }: &Response<'_>,
         lock_use: LockUse<'_>,
         revision: Revision,
@@ -163,7 +164,7 @@ impl RealLocks {
                         "{name} took over {} from {loser_name}. The new token is #{revision}.",
                         code(&lock.shown())
                     ),
-                    _ => format!("{name} {}", describe_taking(lock, revision)),
+                    _ => format!("{name} {}", describe_taking(cluster, lock, revision)),
                 };
                 (BeatKind::LockTaken, text)
             }

@@ -41,6 +41,11 @@ pub(crate) fn committed_store(cluster: &Cluster) -> Option<&Store> {
     cluster.latest_store().map(|(_, store)| store)
 }
 
+/// The revision that a recent entry gives its keys. It's higher than the index in a restored store.
+pub(crate) fn revision_of_entry(cluster: &Cluster, index: Index) -> Revision {
+    Revision(index.get() + cluster.revision_offset())
+}
+
 /// The locks that a client holds, with their tokens. A client that was killed has forgotten its
 /// lock, but the key still has the client's name.
 pub(crate) fn held_locks<'a>(

@@ -7,7 +7,7 @@ use kvorum_raft::store::{ClientId, Key};
 use kvorum_sim::cluster::{Cluster, Operation};
 
 use super::{Outcomes, RequestRecord};
-use crate::director::queries::clients::committed_store;
+use crate::director::queries::clients::{committed_store, revision_of_entry};
 
 impl Outcomes {
     /// The sentence to add if `write` has overwritten a change that its client hadn't read, or has
@@ -18,7 +18,7 @@ impl Outcomes {
         write: &RequestRecord,
     ) -> Option<&'static str> {
         let key = write.operation.key()?;
-        let index = write.applied?.index.get();
+        let revision = revision_of_entry(cluster, write.applied?.index);
 
         if write.operation.assignment().is_some()
             && let Some(read) = self.last_request_before(write, key)
@@ -28,7 +28,7 @@ impl Outcomes {
             return Some("That overwrote a change made since the last read, so an update is lost.");
         }
 
-        let is_replaced = committed_store(cluster)?.revision_of(key).0 > index;
+        let is_replaced = committed_store(cluster)?.revision_of(key) > revision;
         is_replaced.then_some("It's committed, but a later write has already replaced it.")
     }
 
