@@ -57,6 +57,7 @@ async fn the_page_works_before_the_server_and_the_javascript_engine_are_built() 
         serve.wait_for_output("engine: ready", 1).await;
         page.wait_until_text_gone("The JavaScript engine is still building").await?;
         page.click("button", "Run the program on a new cluster").await?;
+        page.click("button", "Discard it").await?;
         page.wait_for_report("No violations so far").await?;
         let is_written = async || Ok((curl(CURL_SET).await == SET_RESPONSE).then_some(()));
         page.wait_until("a write to the program", is_written).await?;

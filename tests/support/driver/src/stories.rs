@@ -137,9 +137,8 @@ pub async fn check_rewind_and_fork(page: &Page) -> Outcome {
     page.wait_for_text_in("list", "The cluster now", &format!("Leader n{old_leader}")).await?;
     page.wait_for_text_in("list", "The cluster now", "In the past").await?;
 
-    // Acting in the past starts a new branch and keeps the old one.
+    // Acting in the past starts a new branch, plays it, and keeps the old one.
     page.submit_set("color", "red", old_leader).await?;
-    page.click("button", "Play").await?;
     page.wait_for_response("set color red", "success").await?;
     page.click("button", "Pause").await?;
 
