@@ -70,7 +70,7 @@ impl AppState {
     }
 
     /// Keeps one press too many from ending the demonstration. In a lecture plan, that press names
-    /// the next part, and this returns false for the one after it, so that the plan goes on.
+    /// the next part, and this returns false for the one after it, so that the plan continues.
     fn stay_at_end_of_story(&mut self) -> bool {
         let Some(notice) = self.next_part_notice() else { return true };
         if self.withdraw_next_part() {

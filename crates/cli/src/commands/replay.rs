@@ -36,7 +36,7 @@ pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) ->
     Ok(conclude(&shown, &shown, json))
 }
 
-/// Whether the run goes on after its current position.
+/// Whether the run continues after its current position.
 fn has_future(playground: &Playground) -> bool {
     let archive = playground.archive();
     let branch = archive.branches.get(archive.current);

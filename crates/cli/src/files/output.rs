@@ -34,7 +34,7 @@ pub(crate) enum OutputOption {
     Output,
 }
 
-/// Who may read a file once it's written.
+/// The permissions that a written file gets.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Readers {
     /// A new file follows the umask, and an existing one keeps its mode.

@@ -57,7 +57,7 @@ fn a_violation_that_shows_only_in_a_guessed_field_is_not_reported() {
     let program = Program { nodes: Vec::new(), source: lab.source() };
     let search = Search { max_nodes: 3, faults: Vec::new(), ..Search::for_programs() };
 
-    // A trial by itself takes the false log at face value.
+    // A single trial takes the false log at face value.
     let (trial, _) = search.record_after(0, &[program.clone().into_action()]);
     assert!(trial.finding.is_some());
 

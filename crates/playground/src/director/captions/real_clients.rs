@@ -22,7 +22,7 @@ use crate::view::{code, name_in_sentence};
 /// A key with a long lifetime isn't said to be running out until this little of it is left.
 const MAX_DRAINING_TIME: Duration = Duration::from_secs(30);
 
-/// What a request does with a lock.
+/// The way in which a request uses a lock.
 #[derive(Clone, Copy)]
 enum LockUse<'a> {
     Take(&'a Key),

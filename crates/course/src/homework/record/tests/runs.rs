@@ -1,4 +1,4 @@
-//! Who sees a saved run or a draft.
+//! Tests that saved runs and drafts are visible only to their students.
 
 use kvorum_script::examples::EXAMPLES;
 use serde_json::Value;
