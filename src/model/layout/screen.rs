@@ -26,13 +26,16 @@ pub(crate) const QUERY: [(&str, &str); 13] = [
     ("&projector", "Start in projector mode"),
     (
         "&embed",
-        "Embed Kvorum in another page; add =stage,events to show only those parts (you can also \
-         list timeline, request, and controls)",
+        "Embed Kvorum in another page; add =slide to show it as a slide, or =stage,events to show \
+         only those parts (you can also list timeline, request, and controls)",
     ),
 ];
 
 /// The parts that `?embed=` accepts.
 pub(crate) const PARTS: [&str; 5] = ["stage", "timeline", "request", "events", "controls"];
+
+/// The value of `?embed=` that shows the app as a slide. It can't be combined with other parts.
+pub(crate) const SLIDE: &str = "slide";
 
 /// A drawer beside the cluster view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +162,8 @@ pub(crate) struct Screen {
     pub(crate) mode: Mode,
     pub(crate) projector: bool,
     pub(crate) spotlight: bool,
-    /// If the app is embedded in another page, the parts to show, separated by spaces.
+    /// If the app is embedded in another page, the parts to show, separated by spaces, or
+    /// [`SLIDE`].
     pub(crate) embed: Option<String>,
 }
 
@@ -175,6 +179,12 @@ impl Screen {
             spotlight: false,
             embed: get("embed").filter(is_enabled).map(|list| parse_embed_parts(&list)),
         }
+    }
+
+    /// Whether the app is embedded as a slide, which shows only the cluster, the logs if they
+    /// matter, and the caption or question.
+    pub(crate) fn is_slide(&self) -> bool {
+        self.embed.as_deref() == Some(SLIDE)
     }
 
     /// The value of the `data-mode` attribute, which CSS uses to pick a layout. An embedded app
@@ -232,6 +242,10 @@ impl Screen {
 /// default is the cluster view and the timeline.
 fn parse_embed_parts(list: &str) -> String {
     let requested: Vec<&str> = list.split(',').map(str::trim).collect();
+    if requested.contains(&SLIDE) {
+        return SLIDE.to_string();
+    }
+
     let known: Vec<&str> = PARTS.into_iter().filter(|part| requested.contains(part)).collect();
     if known.is_empty() { "stage timeline".to_string() } else { known.join(" ") }
 }

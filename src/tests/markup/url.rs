@@ -65,6 +65,15 @@ fn the_embed_parameter_selects_the_parts_to_show() {
 }
 
 #[test]
+fn a_slide_has_no_other_parts() {
+    let screen = Screen::from_query("?embed=events,slide");
+
+    assert!(screen.is_slide());
+    assert!(!screen.has_tabs());
+    assert!(!Screen::from_query("?embed").is_slide());
+}
+
+#[test]
 fn the_mode_parameter_selects_the_mode() {
     for (mode, name) in [
         (Mode::Watch, "watch"),
