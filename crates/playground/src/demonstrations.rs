@@ -4,6 +4,8 @@
 //! else. This module performs the opening step, and `director/suggestions/guidance.rs` suggests the
 //! rest. The demonstrations with clients have more steps, which `story/` leads through.
 
+mod steps;
+
 use std::fmt;
 use std::rc::Rc;
 
@@ -11,6 +13,7 @@ use kvorum_raft::{Node, NodeId, majority};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Cluster, Hop};
 
+pub use self::steps::{IDS, id, named, rehearse, running, step_count, steps, stops_of_run};
 use crate::director::{
     Demonstration, Director, Extension, Guidance, Guide, differs_only_in_extensions, partition,
 };

@@ -67,7 +67,17 @@ enum State {
     OffScript,
 }
 
+impl Plot {
+    pub(crate) fn step_count(&self) -> usize {
+        self.steps.len()
+    }
+}
+
 impl Story {
+    pub(crate) fn follows(&self, plot: &Plot) -> bool {
+        std::ptr::eq(self.plot, plot)
+    }
+
     fn index(&self) -> usize {
         self.visits.len().saturating_sub(1)
     }

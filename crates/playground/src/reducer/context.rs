@@ -10,7 +10,7 @@ use crate::jobs::comparison::Comparison;
 use crate::permission::for_programs;
 use crate::projection::difference::Pin;
 use crate::story::Story;
-use crate::view::TurningPoint;
+use crate::view::{Spot, TurningPoint};
 use crate::{Permission, Problem, ProgramChange};
 
 /// The current run, along with everything that's discarded when another run replaces it.
@@ -19,6 +19,8 @@ pub(crate) struct RunContext {
     pub(crate) run: ShownRun,
     /// What a lesson is waiting for. Playback pauses when the wait ends.
     pub(crate) lesson_wait: Option<PendingWait>,
+    /// Where playback pauses while it replays a step of a recorded run.
+    pub(crate) stop: Option<Spot>,
     /// The demonstration with clients that's in progress.
     pub(crate) story: Option<Box<Story>>,
     pub(crate) comparison: Option<Comparison>,
@@ -35,6 +37,7 @@ impl RunContext {
         Self {
             run,
             lesson_wait: None,
+            stop: None,
             story: None,
             comparison: None,
             pin: None,

@@ -6,7 +6,8 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use crate::director::{Director, Scene, TICK};
 use crate::history::RealClients;
 use crate::reducer::context::RunContext;
-use crate::{Playground, Problem, Speed, TimeScale, jobs};
+use crate::view::Spot;
+use crate::{Input, Playground, Problem, Speed, TimeScale, jobs};
 
 /// The most real time that one `Advance` accounts for, so that a suspended browser tab resumes
 /// where it left off.
@@ -134,6 +135,17 @@ impl Playground {
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
 
         while budget.events_left > 0 && self.playing {
+            if let Some(stop_at) = self.time_of_imminent_stop() {
+                let (history, playback) = self.context.run.history_and_playback();
+                history.advance_clock(playback, until.min(stop_at));
+                if until >= stop_at {
+                    self.context.stop = None;
+                    self.set_playing(false);
+                    self.revision += 1;
+                }
+                return Ok(());
+            }
+
             if !self.handle_next_event(until)? {
                 // No more events are due, but the clock still has to move. At unbounded speed, it
                 // may already be past the target.
@@ -146,6 +158,53 @@ impl Playground {
             budget.spend_event(self.context.run.playback.work);
         }
         Ok(())
+    }
+
+    /// Plays the recorded run, and pauses at `stop`. Acting on the way there cancels the stop,
+    /// because that starts another branch.
+    pub fn play_to(&mut self, stop: Spot) {
+        let is_ahead = self.spot().position < stop.position;
+        self.context.stop = is_ahead.then_some(stop);
+        // Neither input can fail.
+        let _ = self.apply(if is_ahead { Input::Play } else { Input::Pause });
+    }
+
+    /// Whether the stop of [`Self::play_to`] still lies ahead.
+    pub fn is_before_stop(&self) -> bool {
+        self.context.stop.is_some_and(|stop| stop.branch == self.branch())
+    }
+
+    /// Goes to the stop of [`Self::play_to`] at once. Unlike a seek, this ends with the caption that
+    /// playing would have led to.
+    #[inline(never)]
+    pub fn skip_to_stop(&mut self) {
+        // Beyond two minutes of playing, the caption isn't worth the wait.
+        const MAX_ADVANCES: u32 = 1_200;
+
+        let speed = std::mem::replace(&mut self.speed, Speed::Automatic);
+        for _ in 0..MAX_ADVANCES {
+            // A violation pauses playback.
+            self.playing = self.is_before_stop();
+            if !self.playing || self.advance(MAX_ADVANCE).is_err() {
+                break;
+            }
+        }
+        self.speed = speed;
+
+        if let Some(stop) = self.context.stop.take() {
+            // This can't fail, because the stop is in this run.
+            let _ = self.apply_and_finish(Input::Return(stop));
+        }
+    }
+
+    /// The time of the stop, if no event or action is left before it.
+    fn time_of_imminent_stop(&self) -> Option<Time> {
+        let stop = self.context.stop?;
+        let current = self.spot();
+        let is_imminent = current.branch == stop.branch
+            && current.position.instant.events >= stop.position.instant.events
+            && current.position.done >= stop.position.done;
+        is_imminent.then_some(stop.position.instant.at)
     }
 
     /// Converts `elapsed`, which must be less than a second, to simulated time. Any fraction of a
