@@ -32,6 +32,7 @@ function fail(message, error) {
   console.error(error);
   if (failed) return;
   failed = true;
+  globalThis.kvorumSlide?.fail();
   document.getElementById("boot")?.remove();
   const line = document.createElement("p");
   line.id = "boot-failure";
@@ -162,6 +163,9 @@ async function start() {
   if (typeof WebAssembly !== "object") return fail(FAILURES.switchedOff, "no WebAssembly");
   const missing = missingDirectives().join(" and ");
   if (missing) return fail(policyMessage(missing), missing);
+
+  // A hidden slide waits until it's about to be shown (`frame.js`).
+  await globalThis.kvorumSlide?.needed;
 
   const programUrl = document.getElementById("kvorum-wasm").href;
   const glueUrl = document.getElementById("kvorum-js").href;

@@ -14,6 +14,7 @@ const MEDIA_TYPES = {
 // part at an instant at which it can't wait, so that is not among them.
 const LARGE_FILES = "#kvorum-editor, #kvorum-engine, #kvorum-go-host";
 const CONTENT = "./content.txt";
+const CONTENT_PARAMETERS = ["lesson", "challenge", "demonstration", "logs"];
 const DAMAGED = "This file is damaged: some of it is missing or was changed. Download it again.";
 const OUTDATED = "This browser is too old to run Kvorum. Open the file in a current version of Firefox, Chrome, Edge or Safari.";
 const ADVICE = "Download the file, and open it in Firefox, Chrome, Edge or Safari.";
@@ -23,6 +24,8 @@ const LOCKED_DOWN =
   "Kvorum needs WebAssembly, which is switched off in this browser. If you use Apple's Lockdown Mode, turn it off for this page. Otherwise, allow WebAssembly in the browser's security settings.";
 
 const cover = /** @type {HTMLElement} */ (document.getElementById("cover"));
+/** @type {{ needed: Promise<void>, fail(): void } | undefined} Present if this is a slide (frame.js). */
+const slide = Reflect.get(window, "kvorumSlide");
 
 /** @type {Map<string, Promise<string>>} */
 const addresses = new Map();
@@ -37,6 +40,12 @@ function removeUnpacked() {
 function say(sentence) {
   cover.hidden = false;
   cover.querySelector("p")?.replaceChildren(sentence);
+}
+
+/** @param {string} sentence */
+function giveUp(sentence) {
+  say(sentence);
+  slide?.fail();
 }
 
 /** @param {string} path A file as index.html names it, such as ./boot.js. */
@@ -148,9 +157,12 @@ function bundleWorker() {
 // continues where the user was, and a teacher's second window follows the first.
 function openContent() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
-  const isBack = navigation && navigation.type !== "navigate";
   const address = new URL(location.href);
-  if (isBack || address.hash || address.searchParams.has("follow")) return;
+  // An embed saves nothing that it could continue from, and may name its own content.
+  const isEmbed = address.searchParams.has("embed");
+  const isBack = !isEmbed && navigation && navigation.type !== "navigate";
+  const hasOwnContent = isEmbed && CONTENT_PARAMETERS.some((name) => address.searchParams.has(name));
+  if (isBack || hasOwnContent || address.hash || address.searchParams.has("follow")) return;
   if (findPacked(CONTENT)) {
     add(document.head, [Object.assign(document.createElement("link"), { id: "kvorum-content", href: CONTENT })]);
   }
@@ -199,13 +211,14 @@ function isSandboxed() {
 }
 
 async function start() {
-  if (!document.getElementById("end-of-file")) return say(DAMAGED);
-  if (typeof DecompressionStream !== "function") return say(OUTDATED);
+  await slide?.needed;
+  if (!document.getElementById("end-of-file")) return giveUp(DAMAGED);
+  if (typeof DecompressionStream !== "function") return giveUp(OUTDATED);
   // A browser's "Save page as" writes the unpacked elements into the file.
   removeUnpacked();
-  if (!(await canFetchBlobs())) return say(BLOCKED);
-  if (typeof WebAssembly !== "object") return say(LOCKED_DOWN);
-  if (!canCompile()) return say(NO_WASM);
+  if (!(await canFetchBlobs())) return giveUp(BLOCKED);
+  if (typeof WebAssembly !== "object") return giveUp(LOCKED_DOWN);
+  if (!canCompile()) return giveUp(NO_WASM);
   document.documentElement.toggleAttribute("data-sandboxed", isSandboxed());
   openContent();
 
@@ -217,7 +230,7 @@ async function start() {
   add(document.head, elements.filter((element) => element.matches("link")));
   bundleWorker();
   // The app measures the stage when it starts.
-  if (!(await haveLoaded(styles))) return say(BLOCKED);
+  if (!(await haveLoaded(styles))) return giveUp(BLOCKED);
 
   cover.hidden = true;
   index.querySelector("noscript")?.remove();
@@ -226,14 +239,14 @@ async function start() {
   add(document.head, scripts);
   if (await haveLoaded(scripts)) return;
   removeUnpacked();
-  say(BLOCKED);
+  giveUp(BLOCKED);
 }
 
 /** @param {unknown} error */
 function fail(error) {
   console.error(error);
   // A frame without an address of its own may not take the handout's link.
-  say(error instanceof DOMException && error.name === "SecurityError" ? BLOCKED : DAMAGED);
+  giveUp(error instanceof DOMException && error.name === "SecurityError" ? BLOCKED : DAMAGED);
 }
 
 say("Loading Kvorum\u2026");

@@ -6,9 +6,14 @@
 
 use web_sys::Storage;
 
-use crate::browser::dom;
+use crate::browser::{dom, url};
 
+/// An embed has no session storage, because it would share that with every other embed in the tab,
+/// and with the app if that's the page around it.
 fn session_storage() -> Option<Storage> {
+    if url::screen().embed.is_some() {
+        return None;
+    }
     dom::window()?.session_storage().ok().flatten()
 }
 
@@ -34,17 +39,22 @@ fn local_storage() -> Option<Storage> {
     dom::window()?.local_storage().ok().flatten()
 }
 
+/// A slide may read the viewer's settings, but it never changes anything.
+fn writable_local_storage() -> Option<Storage> {
+    if url::screen().is_slide() { None } else { local_storage() }
+}
+
 pub(crate) fn local_get(key: &str) -> Option<String> {
     local_storage()?.get_item(key).ok()?
 }
 
 /// Writes a value to local storage. Returns `false` if the storage is full or blocked.
 pub(crate) fn local_set(key: &str, value: &str) -> bool {
-    local_storage().is_some_and(|storage| storage.set_item(key, value).is_ok())
+    writable_local_storage().is_some_and(|storage| storage.set_item(key, value).is_ok())
 }
 
 pub(crate) fn local_remove(key: &str) {
-    if let Some(storage) = local_storage() {
+    if let Some(storage) = writable_local_storage() {
         // If the storage is inaccessible, there's nothing to remove.
         let _ = storage.remove_item(key);
     }

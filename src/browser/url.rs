@@ -4,6 +4,7 @@
 use kvorum_render::format::address;
 
 use crate::browser::dom;
+use crate::model::layout::screen::Screen;
 
 /// Returns the URL without its query and fragment.
 pub(crate) fn base() -> String {
@@ -16,6 +17,11 @@ pub(crate) fn base() -> String {
 pub(crate) fn query() -> String {
     let location = dom::window().map(|window| window.location());
     location.and_then(|location| location.search().ok()).unwrap_or_default()
+}
+
+/// Returns the layout that the query asks for.
+pub(crate) fn screen() -> Screen {
+    Screen::from_query(&query())
 }
 
 /// Returns the value of a query parameter.

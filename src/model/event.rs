@@ -31,11 +31,13 @@ use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::{Highlight, MainViewMessage, PopupChange};
 use crate::model::layout::panels::PanelMessage;
 use crate::model::notice::Notice;
+use crate::model::run::inputs::is_action;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::Opening;
 use crate::model::run::programs::ProgramEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::server::ServerEvent;
+use crate::model::slide::SlideCommand;
 use crate::model::startup::StorageKey;
 use crate::model::student::StudentEvent;
 
@@ -86,6 +88,7 @@ pub(crate) enum Event {
     Homework(HomeworkEvent),
     Practice(PracticeEvent),
     Student(StudentEvent),
+    Slide(SlideCommand),
     /// This much real time has passed while the tab was visible.
     Tick(RealTime),
     /// There's time for another slice of [background work](super::AppState::has_work).
@@ -144,6 +147,7 @@ events_from!(
     Homework(HomeworkEvent),
     Practice(PracticeEvent),
     Student(StudentEvent),
+    Slide(SlideCommand),
     Visibility(Visibility),
     Programs(ProgramEvent),
     Storage(StorageEvent),
@@ -161,6 +165,11 @@ impl Event {
             Self::Try(input) => Self::Input(input),
             event => event,
         }
+    }
+
+    /// Whether this is an input with which the user acts on the cluster.
+    pub(super) fn is_action(&self) -> bool {
+        matches!(self, Self::Input(input) | Self::Try(input) if is_action(input))
     }
 
     /// Whether this event always needs a render. The other events arrive too often for that, so
@@ -203,6 +212,8 @@ pub(crate) enum Effect {
     UnlinkTrace,
     /// Replaces the URL's query, without loading anything.
     ReplaceQuery(String),
+    /// The slide has opened its content, and can take [`SlideCommand`]s.
+    SlideReady,
 
     /// Loads the deferred module. A failed download is only retried if `is_awaited` is true, which
     /// means that an event is waiting for it.
@@ -270,4 +281,14 @@ pub(crate) enum Effect {
     /// Reads the student's record. The runtime responds at once with [`StudentEvent::Read`].
     ReadRecord,
     UpdateRecord(Box<RecordUpdate>),
+}
+
+impl Effect {
+    /// Whether this reads or changes what the browser has stored, apart from saved runs.
+    pub(super) fn uses_storage(&self) -> bool {
+        matches!(
+            self,
+            Self::Store(..) | Self::SaveWalkthrough(_) | Self::ReadRecord | Self::UpdateRecord(_)
+        )
+    }
 }

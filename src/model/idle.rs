@@ -22,6 +22,10 @@ impl AppState {
     /// Whether the passage of time could change anything. If not, the app can stop sending
     /// [`Event::Tick`]s and drawing frames until some other event arrives.
     pub(crate) fn needs_ticks(&self) -> bool {
+        if self.is_hidden_slide() {
+            return false;
+        }
+
         let is_running = self.playground.is_playing() || self.playground.is_busy();
         let has_pending_work = self.has_challenge_work()
             || self.upcoming.next.is_some()

@@ -48,6 +48,7 @@ pub(crate) mod link_scope;
 pub(crate) mod notice;
 pub(crate) mod run;
 pub(crate) mod server;
+pub(crate) mod slide;
 pub(crate) mod startup;
 pub(crate) mod student;
 
@@ -78,6 +79,7 @@ use run::previous::PreviousRun;
 use run::programs::Programs;
 use run::saving::Saving;
 use server::ServerSession;
+use slide::Slide;
 use startup::{StartupContext, StorageKey};
 use student::Student;
 
@@ -130,6 +132,8 @@ pub(crate) struct AppState {
     /// Present if this tab follows a class's host or another window.
     participant: Option<Participant>,
     pub(crate) second_window: SecondWindow,
+    /// Present if the app is embedded as a slide.
+    slide: Option<Box<Slide>>,
     /// Generates new seeds and IDs.
     rng: Rng,
     /// The time of the last [`Event::Upkeep`].
@@ -175,6 +179,7 @@ impl AppState {
         if self.practice.is_open() && event.leaves_practice() {
             self.close_practice();
         }
+        let acts_in_slide = self.slide.is_some() && event.is_action();
 
         match event {
             Event::Start => self.start(),
@@ -215,6 +220,8 @@ impl AppState {
             Event::Homework(event) => self.on_homework_event(event),
             Event::Practice(event) => self.on_practice_event(event),
             Event::Student(event) => self.on_student_event(event),
+            Event::Slide(command) => self.on_slide_command(command),
+            Event::Tick(_) if self.is_hidden_slide() => {}
             Event::Tick(elapsed) => self.advance(elapsed),
             Event::Work => self.do_challenge_work(),
             Event::Upkeep(now_ms) => self.on_upkeep(now_ms),
@@ -226,6 +233,10 @@ impl AppState {
             Event::Participant(event) => self.on_participant_event(event),
             Event::Window(event) => self.on_window_event(event),
             Event::Observed(event) => self.on_observed_event(event),
+        }
+
+        if acts_in_slide {
+            self.on_action_in_slide();
         }
     }
 
@@ -258,6 +269,9 @@ impl AppState {
     fn reconcile(&mut self) {
         let was_placeholder = self.is_placeholder_run();
         self.drain_ready_events();
+        if self.slide.is_some() {
+            self.reconcile_slide();
+        }
 
         let before = self.last_stamp;
         self.last_stamp = self.run_stamp();
@@ -340,8 +354,12 @@ impl AppState {
     }
 
     /// Adds an effect to the result of the current update. One render per update is enough, so any
-    /// further ones are dropped.
+    /// further ones are dropped. So is anything with which a slide would touch the viewer's work.
     fn emit(&mut self, effect: Effect) {
+        if self.slide.is_some() && effect.uses_storage() {
+            return;
+        }
+
         let is_render = |effect: &Effect| matches!(effect, Effect::Render);
         if is_render(&effect) && self.effects.iter().any(is_render) {
             return;

@@ -13,6 +13,7 @@ use crate::model::layout::appearance::Appearance;
 use crate::model::layout::screen::{Mode, Screen};
 use crate::model::run::origin::Origin;
 use crate::model::run::saving::{Saving, TabRun};
+use crate::model::slide::Slide;
 use crate::model::{AppState, MAX_RANDOM_SEED, RunStamp};
 
 /// The query parameters that choose what the app starts with.
@@ -264,7 +265,7 @@ impl StartupContext {
     }
 
     /// Creates a playground with the cluster, speed, and rules that the URL asks for.
-    fn new_playground(&self) -> Playground {
+    pub(super) fn new_playground(&self) -> Playground {
         let options = self.start_options(self.random % (MAX_RANDOM_SEED + 1));
 
         let mut inputs = vec![Input::Speed(options.speed.unwrap_or(self.preferred_speed))];
@@ -287,7 +288,20 @@ impl StartupContext {
 impl AppState {
     /// Creates the state for an app that shows a new cluster. The first event must be
     /// [`Event::Start`](super::Event::Start).
-    pub(crate) fn new(startup: StartupContext) -> Self {
+    pub(crate) fn new(mut startup: StartupContext) -> Self {
+        let screen = Screen::from_query(&startup.query);
+        // The page around an embed chooses what it shows, so it must never reach a server's cluster.
+        if screen.embed.is_some() {
+            startup.role = Role::Alone;
+        }
+        // A slide looks the same for everyone, every time.
+        let mut slide = None;
+        if screen.is_slide() {
+            startup.stored = StartupContext::default().stored;
+            startup.preferred_speed = Speed::Automatic;
+            slide = Some(Box::new(Slide::from_query(&startup.query)));
+        }
+
         let playground = startup.new_playground();
         let appearance = Appearance::from_startup(&startup);
         let saving = Saving::new(&startup, &appearance.screen);
@@ -322,6 +336,7 @@ impl AppState {
             server: Default::default(),
             participant: None,
             second_window: Default::default(),
+            slide,
             rng: Rng::new(startup.random, 0),
             now_ms: startup.now_ms,
             effects: Vec::new(),

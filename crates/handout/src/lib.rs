@@ -23,7 +23,11 @@ pub const INDEX_FILE: &str = "index.html";
 /// The name under which [`Content::file`] is packed.
 const CONTENT_FILE: &str = "content.txt";
 
-const UNPACKER: &str = include_str!("../../../assets/startup/unpack.js");
+/// The file's only inline script. The first part lets a hidden slide put off unpacking.
+const UNPACKER: &str = concat!(
+    include_str!("../../../assets/startup/frame.js"),
+    include_str!("../../../assets/startup/unpack.js"),
+);
 
 /// The run, talk, board, or assignment that a handout opens. The default is a new cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

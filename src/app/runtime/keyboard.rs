@@ -136,6 +136,14 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
         return;
     }
 
+    // A slide has nothing for the shortcuts to open, and `frame.js` has taken the remote's keys.
+    if session.state().appearance.screen.is_slide() {
+        if is_escape {
+            on_escape(focus, session);
+        }
+        return;
+    }
+
     if let Some(shortcut) = shortcut {
         event.prevent_default();
         if !is_late_answer(&press.key, shortcut) {

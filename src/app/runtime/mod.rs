@@ -7,6 +7,7 @@ pub(crate) mod announcer;
 pub(super) mod background;
 pub(super) mod keyboard;
 pub(super) mod painter;
+mod slide;
 pub(super) mod sounds;
 pub(crate) mod startup;
 pub(super) mod warm_up;
@@ -131,6 +132,7 @@ impl Runtime {
                 url::take_fragment(kvorum_trace::TRACE_MARK);
             }
             Effect::ReplaceQuery(query) => url::replace_query(&query),
+            Effect::SlideReady => slide::connect(session),
 
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::request(),

@@ -10,6 +10,11 @@ use crate::model::startup::{Role, StartupContext, StorageKey};
 
 /// Gathers everything that the app's initial state depends on, and records the user's visit.
 pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
+    // An embed has no part in a server or a class, so it doesn't pick up their tokens or lost tabs.
+    if url::screen().embed.is_some() {
+        return StartupContext { saves_runs, ..read_url_and_storage() };
+    }
+
     let role = match url::parameter(FOLLOW_PARAMETER) {
         // This is a second window, which mirrors the one that opened it.
         Some(window) => Role::Participant { window: Some(window) },

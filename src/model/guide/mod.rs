@@ -99,6 +99,9 @@ impl AppState {
         if self.is_mirror() {
             return self.steer_mirror(&request);
         }
+        if self.slide.is_some() && self.steer_slide(&request) {
+            return;
+        }
 
         if matches!(request, GuideRequest::Next | GuideRequest::Back)
             && let Some(asked_about) = self.unconfirmed_remote_key()

@@ -27,6 +27,7 @@ mod run_history;
 mod saved_practice;
 mod second_download;
 mod server;
+mod slides;
 mod store;
 mod store_changes;
 mod store_server;

@@ -18,7 +18,7 @@ const INSTALL_GUIDE: &str = include_str!("../../../docs/install.md");
 type Check = fn(&AppState) -> bool;
 
 /// Every example in the manual's table of URL parameters.
-const PARAMETERS: [(&str, Check); 15] = [
+const PARAMETERS: [(&str, Check); 16] = [
     ("seed=42", |state| state.playground.recording().cluster_config.seed == 42),
     ("nodes=7", |state| state.shown().view().nodes.len() == 7),
     ("speed=50", |state| state.playground.speed() == Speed::new(50)),
@@ -37,6 +37,9 @@ const PARAMETERS: [(&str, Check); 15] = [
     ("embed", |state| state.appearance.screen.embed.is_some()),
     ("embed=stage,request", |state| {
         state.appearance.screen.embed.as_deref() == Some("stage request")
+    }),
+    ("embed=slide&lesson=safety&step=5&to=8", |state| {
+        state.slide_steps().is_some_and(|steps| (steps.current, steps.last) == (5, 8))
     }),
 ];
 

@@ -14,5 +14,6 @@ mod log_table;
 mod modes;
 mod phone;
 mod settings;
+mod slides;
 mod translation;
 mod views;

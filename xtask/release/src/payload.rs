@@ -10,8 +10,8 @@ use serde_json::json;
 const MEASURED_EXTENSIONS: [&str; 4] = ["wasm", "js", "css", "html"];
 
 /// The name prefixes of the files that aren't part of the initial download.
-const DEFERRED_PREFIXES: [&str; 6] =
-    ["code-", "kvorum-later", "later", "searcher", "service-worker", "licences"];
+const DEFERRED_PREFIXES: [&str; 7] =
+    ["code-", "kvorum-later", "later", "searcher", "service-worker", "slides", "licences"];
 
 /// Replaces `destination` with a copy of `dist` that also has compressed versions of the files, and
 /// prints the compressed size of the initial download and of the whole app.
