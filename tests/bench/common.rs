@@ -24,3 +24,8 @@ pub(crate) fn p95(mut samples: Vec<f64>) -> Option<f64> {
     samples.sort_by(f64::total_cmp);
     samples.get(samples.len() * 95 / 100).copied()
 }
+
+pub(crate) fn median(mut samples: Vec<u64>) -> u64 {
+    samples.sort_unstable();
+    samples[samples.len() / 2]
+}

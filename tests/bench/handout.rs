@@ -3,6 +3,8 @@
 use driver::{Outcome, Page, Site, Window, handout};
 use serde_json::json;
 
+use crate::common::median;
+
 const VISITS: usize = 7;
 
 /// Sets `playedAt` when the app has drawn its first complete frame.
@@ -45,9 +47,4 @@ async fn time_startup_ms(url: &str) -> Outcome<u64> {
     };
     Window { init_script: STOPWATCH, ..Window::FRESH_BROWSER }.with_site(visit).await?;
     Ok(startup_ms)
-}
-
-fn median(mut samples: Vec<u64>) -> u64 {
-    samples.sort_unstable();
-    samples[samples.len() / 2]
 }

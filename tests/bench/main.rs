@@ -16,6 +16,7 @@ mod monkey;
 mod screenshots;
 mod searches;
 mod serve;
+mod slides;
 mod store;
 #[cfg(target_os = "linux")]
 mod store_speed;
@@ -36,13 +37,14 @@ async fn main() -> Outcome {
         Some("screenshots") => screenshots::run().await?,
         Some("searches") => searches::run().await?,
         Some("serve") => serve::run().await?,
+        Some("slides") => slides::run().await?,
         Some("store") => store::run().await?,
         #[cfg(target_os = "linux")]
         Some("store-speed") => store_speed::run()?,
         _ => {
             return Err(
                 "Name one of catch-up, frames, grading, handout, lab, monkey, screenshots, \
-                 searches, serve, store, and (on Linux) store-speed."
+                 searches, serve, slides, store, and (on Linux) store-speed."
                     .into(),
             );
         }

@@ -58,7 +58,7 @@ const FIRST_SERVE: Measurement =
 const LAB_TITLE: &str = "Go lab: speed on the command line and in the app";
 
 /// Every step, in the order in which they run. Those that need the app must come after [`SIZE`].
-const MEASUREMENTS: [Measurement; 16] = [
+const MEASUREMENTS: [Measurement; 17] = [
     Measurement::new("native: events per second", &|toolbox, _| native_speed(toolbox)),
     Measurement::new(
         "native: commits per second, compared with the `raft` crate",
@@ -74,6 +74,9 @@ const MEASUREMENTS: [Measurement; 16] = [
     }),
     Measurement::with_app("app: standalone HTML file", &|toolbox, browser| {
         measure_compressed_app(toolbox, browser, "handout")
+    }),
+    Measurement::with_app("app: a deck of ten slides", &|toolbox, browser| {
+        measure_compressed_app(toolbox, browser, "slides")
     }),
     Measurement::with_app("app: grading 200 practice submissions", &|toolbox, browser| {
         measure_compressed_app(toolbox, browser, "grading")
