@@ -374,6 +374,10 @@ impl AppState {
             self.start_with_deferred(link, has_saved_run);
         }
         self.recover_unsaved_actions();
+
+        if let Some(slide) = &mut self.slide {
+            slide.has_read_url = true;
+        }
     }
 
     /// The link in the URL, unless this tab opened and saved it before a reload. In that case, the

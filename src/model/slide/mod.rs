@@ -43,6 +43,8 @@ pub(in crate::model) struct Slide {
     content: Content,
     /// The run that `content` describes, or `None` until the slide is ready.
     run: Option<RunId>,
+    /// Other events can arrive before the one that opens what the URL asks for.
+    pub(in crate::model) has_read_url: bool,
     is_hidden: bool,
     /// Whether the user has acted on the cluster, so that the current step no longer describes it.
     is_disturbed: bool,
@@ -57,6 +59,7 @@ impl Slide {
             last: number("to").unwrap_or(usize::MAX).max(first),
             content: Content::Other,
             run: None,
+            has_read_url: false,
             is_hidden: false,
             is_disturbed: false,
         }
@@ -171,8 +174,9 @@ impl AppState {
     /// Begins the first step once the content has been opened, or when other content replaces it.
     #[inline(never)]
     pub(in crate::model) fn reconcile_slide(&mut self) {
-        let Some(Slide { first, run, .. }) = self.slide.as_deref() else { return };
-        let (first, run) = (*first, *run);
+        let Some(&Slide { first, run, has_read_url: true, .. }) = self.slide.as_deref() else {
+            return;
+        };
 
         let is_opening = self.playground.opening_id().is_some()
             || self.upcoming.next.is_some()

@@ -232,6 +232,20 @@ fn a_board_reveals_one_answer_with_each_step() {
 }
 
 #[test]
+fn a_slide_is_not_ready_before_it_has_opened_its_content() {
+    let query = "?embed=slide&logs=1/1/1".into();
+    let mut state =
+        AppState::new(StartupContext { query, has_deferred: true, ..StartupContext::default() });
+    let is_ready = |effects: Vec<Effect>| effects.iter().any(|it| matches!(it, Effect::SlideReady));
+
+    // In a browser, this event comes first.
+    assert!(!is_ready(state.update(Event::Deferred { is_loaded: true })));
+    assert!(is_ready(state.update(Event::Start)));
+
+    assert!(state.slide_can_move(Next));
+}
+
+#[test]
 fn a_hidden_slide_stands_still_and_needs_no_timers() {
     let mut world = open("seed=1&speed=1000");
     let start = world.state.playground.now();
@@ -271,7 +285,6 @@ fn a_slide_ignores_and_keeps_what_the_viewer_has_stored() {
         matches!(effect, Effect::Store(..) | Effect::UpdateRecord(_) | Effect::OpenStorage(_))
     };
     assert!(!effects.iter().any(is_storage));
-    assert_eq!(effects.iter().filter(|effect| matches!(effect, Effect::SlideReady)).count(), 1);
 }
 
 #[test]
