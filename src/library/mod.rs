@@ -12,9 +12,10 @@ pub mod cluster {
     pub use kvorum_determinism::rng::Chance;
     pub use kvorum_sim::cluster::{
         Account, Action, ActionError, Actor, ActorAction, ActorError, ActorName, Anomaly, Answer,
-        Belief, ClockChange, Cluster, ClusterConfig, Consistency, DiskState, FaultKind, Hold,
-        LinkChange, LockedWrite, Machine, MessageAction, MessageId, MessageRef, Offset, Operation,
-        Rate, Reach, Reading, RequestId, Routine, Status, Timing, TouchedNodes, Transfer, Workload,
+        BadActorName, Belief, ClockChange, Cluster, ClusterConfig, Consistency, DiskState,
+        FaultKind, Hold, LinkChange, LockedWrite, Machine, MessageAction, MessageId, MessageRef,
+        Offset, Operation, Rate, Reach, Reading, RequestId, Routine, Status, Timing, TouchedNodes,
+        Transfer, Workload,
     };
 }
 

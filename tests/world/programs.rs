@@ -278,10 +278,13 @@ fn running_a_program_is_deterministic() {
 fn programs_and_routines_exclude_each_other() {
     let add = Action::Actor { name: ActorName::new("Ada").unwrap(), action: ActorAction::Add };
     let mut run = start_program("careful", 3);
-    assert_eq!(run.apply(&add), Err(ActionError::Actor(ActorError::NeedsStore)));
+    assert_eq!(
+        run.apply(&add),
+        Err(ActionError::Actor(ActorName::new("Ada").unwrap(), ActorError::NeedsStore))
+    );
 
     let mut run = Run::new(ClusterConfig { nodes: 3, seed: 7 });
     run.apply(&add).unwrap();
     let program = Action::Program { nodes: Vec::new(), source: Source::new("careful") };
-    assert_eq!(run.apply(&program), Err(ActionError::Actor(ActorError::BlocksProgram)));
+    assert_eq!(run.apply(&program), Err(ActionError::HasActors));
 }

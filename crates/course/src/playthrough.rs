@@ -85,9 +85,7 @@ impl RecordingReplay {
             self.answers.did(&timed.action);
         }
         for request in &finished_requests {
-            if let Some((_, answer)) = &request.answer {
-                self.answers.ended(request.client, answer);
-            }
+            self.answers.finished(request);
         }
         true
     }

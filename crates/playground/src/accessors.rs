@@ -189,7 +189,11 @@ impl Playground {
 
     /// Recent client operations, along with a linearization of them.
     pub fn operations(&self) -> Operations {
-        self.context.run.playback.operation_history.operations(self.run().cluster().now())
+        let mut operations = self.context.run.playback.operation_history.operations(self.now());
+        for bar in operations.keys.iter_mut().flat_map(|key| &mut key.bars) {
+            bar.name_on_card = self.name_on_card(bar.client);
+        }
+        operations
     }
 
     /// A cache key that changes whenever [`Playground::operations`] does, ignoring the current

@@ -11,7 +11,7 @@ use kvorum_script::{KeyHold, RealClient, RequestState};
 
 use crate::history::run::ShownRun;
 use crate::history::{RealClients, index_of_revision};
-use crate::view::labels::key_label;
+use crate::view::labels::{key_label, revision_label};
 use crate::view::{ActivityView, BeliefView, ClientView, HeldKey, LifetimeView, Tone, View};
 use crate::{Playground, RunId};
 
@@ -169,7 +169,7 @@ fn card_of(client: &RealClient) -> ClientView {
 /// A card has room for one key, and one that was lost is the most worth seeing.
 fn belief_of(holds: &[KeyHold]) -> Option<BeliefView> {
     let hold = holds.iter().rfind(|hold| hold.is_lost).or(holds.last())?;
-    let text = format!("I hold {} (#{})", key_label(&hold.key), hold.revision);
+    let text = format!("I hold {} ({})", key_label(&hold.key), revision_label(hold.revision));
     Some(BeliefView { lead: "Thinks: ", text, is_true: !hold.is_lost })
 }
 

@@ -42,6 +42,7 @@ pub use run::answers::Answers;
 pub use run::interpreter::{Interpreter, Step};
 pub use run::runner::{Failure, PerformedAction, Runner, Verbosity, spin};
 pub use spelling::closest_spelling;
+pub use syntax::Sender;
 pub use syntax::aliases::{AliasError, UnresolvedCommand};
 pub use syntax::complete::{complete, complete_with_clients};
 pub use syntax::error::{Mistake, explain_mistake};

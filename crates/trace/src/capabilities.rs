@@ -151,8 +151,11 @@ impl System {
         }
         self.check_line(&action.to_string())?;
 
-        // The tables only look at the first word, so they can't tell this from an ordinary kill.
+        // The tables only look at the first word, so they can't tell these from other actions.
         match action {
+            Action::Actor { .. } => Err(UnsupportedCommand(
+                "only a simulated cluster has named clients, so use one from c1 to c100",
+            )),
             Action::KillTorn(_) => Err(UnsupportedCommand(
                 "a real process can't be killed exactly in the middle of a write",
             )),

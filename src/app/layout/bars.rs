@@ -15,18 +15,27 @@ use crate::features::timeline::navigation::Navigation;
 use crate::features::timeline::transport::PlaybackControls;
 use crate::model::AppState;
 
+fn is_from_real_program(trace: &RequestTraceView) -> bool {
+    trace.sender_name.is_some() && matches!(trace.client, MessageEnd::Named(_))
+}
+
 impl App {
     /// Renders the bar for sending requests, which also shows the result of the latest one.
     pub(crate) fn request_bar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
         let traces = self.own_request_traces(state).into_iter();
         let requests: Vec<_> = traces
-            .filter(|trace| trace.sender_name.is_none())
+            .filter(|trace| !is_from_real_program(trace))
             .map(|trace| {
                 let node = state.shown().request(trace.id).and_then(last_node);
                 (trace, node)
             })
             .collect();
+
+        // A student in a class has only their own client.
+        let can_give_orders = state.observation().is_none() && !state.playground.is_mirror();
+        let actors = if can_give_orders { state.playground.cluster().actors() } else { &[] };
+        let named_clients: Vec<_> = actors.iter().map(|actor| actor.name.clone()).collect();
 
         // The example request must not overwrite a store's real data.
         let is_example_harmful =
@@ -36,6 +45,7 @@ impl App {
             <RequestBar
                 session={self.session().clone()}
                 nodes={self.view_cache.node_ids()}
+                {named_clients}
                 {requests}
                 is_paused={!view.clock.playing && !state.appearance.has_caption()}
                 has_programs={view.summary.has_programs}

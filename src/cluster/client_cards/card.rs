@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvorum_playground::view::{ActivityView, BeliefView, ClientButton, ClientView, Status, Tone};
 use kvorum_render::content::client_cards::{
-    Connection, Face, OUTDATED, belief_line, marked_state, status_word,
+    Connection, Face, OUTDATED, activity_line, belief_line, marked_state, request_line, status_word,
 };
 use kvorum_render::format::columns::columns;
 use kvorum_render::format::words::side_letter;
@@ -43,7 +43,7 @@ impl Props {
     /// Whether the client has nothing to show yet, so that even a low card has room for buttons.
     fn is_idle(&self) -> bool {
         let client = &self.client;
-        client.belief.is_none() && client.routine.is_none() && !client.buttons.is_empty()
+        client.belief.is_none() && client.routine.is_none() && client.activity.is_none()
     }
 
     /// The first few of the client's buttons. All of them are in its menu too.
@@ -66,7 +66,6 @@ pub(crate) fn ClientCard(props: &Props) -> Html {
     let controls = props.controls.as_ref().filter(|_| !client.is_real);
     let belief = belief_line(client);
     let is_outdated = belief.as_ref().is_some_and(|belief| !belief.is_true);
-    let activity = if props.is_idle() { None } else { client.activity.as_ref() };
     let side = match props.connection {
         Connection::Side(side) => Some(side_letter(side).to_string()),
         Connection::Everyone | Connection::Partial | Connection::Nobody => None,
@@ -95,7 +94,7 @@ pub(crate) fn ClientCard(props: &Props) -> Html {
             </div>
             { belief_paragraph(client, belief) }
             <div class="client-foot">
-                { activity.map(activity_paragraph).unwrap_or_default() }
+                { activity_line(client).as_ref().map(activity_paragraph).unwrap_or_default() }
                 if let Some(controls) = controls {
                     <div class="client-buttons">
                         { for props.fitting_buttons().map(|it| routine_button(client, it, controls)) }
@@ -135,8 +134,11 @@ fn form_attribute(form: ClientCardForm) -> &'static str {
     }
 }
 
-/// What the client believes, or else what it's meant to do.
+/// What the client believes, or else what it has sent or is meant to do.
 pub(super) fn belief_paragraph(client: &ClientView, belief: Option<BeliefView>) -> Html {
+    let request =
+        request_line(client).map(|text| BeliefView { lead: "", text: text.into(), is_true: true });
+    let belief = belief.or(request);
     let Some(BeliefView { lead, text, is_true }) = belief else {
         let is_idle = !client.is_real && client.status != Status::Down;
         let text = client.routine.clone().or_else(|| is_idle.then(|| "Idle".to_string()));

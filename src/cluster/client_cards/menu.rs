@@ -4,8 +4,10 @@ use std::rc::Rc;
 
 use kvorum_playground::Input;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::view::{ClientButton, ClientView};
-use kvorum_render::content::client_cards::{Connection, OUTDATED, belief_line, status_word};
+use kvorum_playground::view::ClientView;
+use kvorum_render::content::client_cards::{
+    Connection, OUTDATED, activity_line, belief_line, status_word,
+};
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::side_letter;
 use kvorum_render::geometry::layout::Layout;
@@ -17,6 +19,7 @@ use yew::{
 
 use super::card::{activity_paragraph, belief_paragraph, face};
 use super::cuts::{ReachOption, reach_options};
+use super::orders::Orders;
 use super::{CardControls, Clients, action_for, lifecycle_actions};
 use crate::browser::focus;
 use crate::model::layout::main_view::Popup;
@@ -27,7 +30,7 @@ use crate::ui::widgets::popup::{place_popup, popup_key_handler};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 // The widths and heights in pixels, for finding the popups a place. They scroll if they need more.
-const MENU_SIZE: (f64, f64) = (540.0, 200.0);
+const MENU_SIZE: (f64, f64) = (540.0, 280.0);
 const LIST_SIZE: (f64, f64) = (300.0, 200.0);
 
 #[derive(Properties, PartialEq)]
@@ -43,7 +46,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn ClientPopup(props: &Props) -> Html {
     let Props { clients, layout, controls, .. } = props;
-    use_effect_with(controls.opened, |_| focus::set(".menu :is(button, [tabindex])"));
+    use_effect_with(controls.opened, |_| focus::set(".menu :is(.menu-item, [tabindex])"));
 
     let (name, place, size, content) = if let Some(Popup::Client(id)) = controls.opened
         && let Some((_, client)) = clients.find(id)
@@ -100,7 +103,7 @@ fn list(Props { clients, layout, controls, .. }: &Props) -> Html {
                 </div>
                 { belief_paragraph(client, belief) }
                 if is_outdated { <p class="problem">{ OUTDATED }</p> }
-                { client.activity.as_ref().map(activity_paragraph) }
+                { activity_line(client).as_ref().map(activity_paragraph) }
             </li>
         }
     };
@@ -109,16 +112,18 @@ fn list(Props { clients, layout, controls, .. }: &Props) -> Html {
     html! { <ul role="list" class="client-list" tabindex="0">{ for hidden.map(item) }</ul> }
 }
 
-/// A client's menu. Its routines are in one column, and what can happen to it is in the other.
-fn menu(props: &Props, client: &ClientView) -> Html {
-    let routines = routine_items(props, client);
+/// A client's menu. What it can do is in one column, and what can happen to it is in the other.
+fn menu(props: &Props, client: &Rc<ClientView>) -> Html {
     let demonstrations = demonstration_items(props);
 
     html! {
         <div class="client-menu-columns">
             <div>
-                if !routines.is_empty() { <h3>{ "Run" }</h3> }
-                { for routines }
+                <Orders
+                    session={props.session.clone()}
+                    client={Rc::clone(client)}
+                    controls={props.controls.clone()}
+                />
                 if !demonstrations.is_empty() { <h3>{ "Demonstrations" }</h3> }
                 { for demonstrations }
             </div>
@@ -135,19 +140,11 @@ fn menu(props: &Props, client: &ClientView) -> Html {
     }
 }
 
-/// The client's buttons, which its card may have no room for, and its other routines.
-fn routine_items(props: &Props, client: &ClientView) -> Vec<Html> {
-    let is_in_menu =
-        |button: &ClientButton| client.menu.iter().any(|it| it.action == button.action);
-    let buttons = client.buttons.iter().filter(|button| !is_in_menu(button));
-    buttons.chain(&client.menu).map(|it| action_item(props, &it.label, it.action.clone())).collect()
-}
-
 /// The items that stop the client, cut it off, undo either, or remove it.
 fn fault_items(props: &Props, client: &ClientView) -> Vec<Html> {
     let name = &client.name;
     let item = |(verb, action): (&str, ActorAction)| {
-        Some(action_item(props, &format!("{verb} {name}"), action_for(client, action)?))
+        Some(action_item(&props.controls, &format!("{verb} {name}"), action_for(client, action)?))
     };
     let mut items: Vec<Html> =
         lifecycle_actions(client.status).into_iter().filter_map(item).collect();
@@ -160,7 +157,7 @@ fn fault_items(props: &Props, client: &ClientView) -> Vec<Html> {
             Connection::Side(side) => format!("Put {name} on side {}", side_letter(side)),
             Connection::Partial | Connection::Nobody => format!("Cut off {name}"),
         };
-        items.push(action_item(props, &label, action));
+        items.push(action_item(&props.controls, &label, action));
     }
 
     items.extend(item(("Remove", ActorAction::Remove)));
@@ -174,22 +171,22 @@ fn demonstration_items(props: &Props) -> Vec<Html> {
 
     let item = |demonstration: Demonstration| {
         let on_choose = props.session.sender().reform(move |()| demonstration);
-        closing_item(props, demonstration.label(), on_choose)
+        closing_item(&props.controls, demonstration.label(), on_choose)
     };
     Demonstration::OF_CLIENTS.map(item).into()
 }
 
-fn action_item(props: &Props, label: &str, action: Action) -> Html {
-    let on_choose = props.controls.on_action.reform({
+pub(super) fn action_item(controls: &CardControls, label: &str, action: Action) -> Html {
+    let on_choose = controls.on_action.reform({
         let action = action.clone();
         move |()| action.clone()
     });
-    html! { <Permit {action}>{ closing_item(props, label, on_choose) }</Permit> }
+    html! { <Permit {action}>{ closing_item(controls, label, on_choose) }</Permit> }
 }
 
 /// A menu item that closes the menu, which returns the focus to the button that opened it.
-fn closing_item(props: &Props, label: &str, on_choose: Callback<()>) -> Html {
-    let onclick = callback(props.controls.on_open.clone(), move |on_open, _| {
+fn closing_item(controls: &CardControls, label: &str, on_choose: Callback<()>) -> Html {
+    let onclick = callback(controls.on_open.clone(), move |on_open, _| {
         on_open.emit(None);
         on_choose.emit(());
     });

@@ -1,6 +1,7 @@
 //! The cards of the clients, which sit in a row below the nodes.
 //!
-//! [`card`] renders one client, and [`menu`] its popup. [`cuts`] has the ways to cut a client off.
+//! [`card`] renders one client, and [`menu`] its popup, in which [`orders`] sends its requests and
+//! starts its routines. [`cuts`] has the ways to cut a client off.
 //! `crates/render/src/geometry/client_row.rs` positions the cards, and exported pictures draw them
 //! in `crates/render/src/drawing/client_card.rs`.
 //!
@@ -9,6 +10,7 @@
 pub(crate) mod card;
 pub(crate) mod cuts;
 pub(crate) mod menu;
+mod orders;
 
 use std::rc::Rc;
 

@@ -6,14 +6,15 @@
 
 use kvorum_playground::view::{MessageEnd, RequestTraceView};
 use kvorum_raft::NodeId;
-use kvorum_raft::store::ClientId;
+use kvorum_script::Sender;
+use kvorum_sim::cluster::ActorName;
 use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
 use yew::{
     Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_state,
     use_state_eq,
 };
 
-use super::draft::{Draft, Field, Verb, edit_callback, sample_request, send_callback};
+use super::draft::{Draft, Field, Verb, YOU, edit_callback, sample_request, send_callback};
 use super::options::{choices_in_force, option_controls};
 use super::revisions::revision_controls;
 use crate::browser::keyboard::is_composing;
@@ -32,6 +33,8 @@ use crate::ui::widgets::text::marked_text::problem_text;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) nodes: Vec<NodeId>,
+    /// The clients with cards that the user can send as.
+    pub(crate) named_clients: Vec<ActorName>,
     /// The recent requests, newest first, each with the last node that received it.
     pub(crate) requests: Vec<(RequestTraceView, Option<NodeId>)>,
     /// Whether the cluster is paused and there's no caption to say so.
@@ -46,12 +49,16 @@ pub(crate) struct Props {
 
 /// The user's latest request, which may have been sent as the `chosen` client. Until there is one,
 /// a request from a terminal takes its place.
-fn latest_own(
-    requests: &[(RequestTraceView, Option<NodeId>)],
-    chosen: ClientId,
-) -> Option<&(RequestTraceView, Option<NodeId>)> {
-    let own_clients = [MessageEnd::You, chosen.into()];
-    requests.iter().find(|(request, _)| own_clients.contains(&request.client)).or(requests.first())
+fn latest_own<'a>(
+    requests: &'a [(RequestTraceView, Option<NodeId>)],
+    chosen: &Sender,
+) -> Option<&'a (RequestTraceView, Option<NodeId>)> {
+    let is_own = |request: &RequestTraceView| match chosen {
+        _ if request.client == MessageEnd::You => true,
+        Sender::Client(client) => request.client == (*client).into(),
+        Sender::Actor(name) => request.sender_name.as_deref() == Some(name.as_str()),
+    };
+    requests.iter().find(|(request, _)| is_own(request)).or(requests.first())
 }
 
 /// The form that sends the user's requests and shows the latest response.
@@ -81,7 +88,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
         PanelMessage::CloseSheet(Sheet::Request)
     });
 
-    let response = latest_own(&props.requests, draft.client).map(|(request, node)| {
+    let response = latest_own(&props.requests, &draft.client).map(|(request, node)| {
         response_summary(request, *node, props.is_paused, draft.shows_revisions)
     });
     let problem = draft.problem.as_ref().map(|problem| problem.message.as_str());
@@ -118,11 +125,11 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
                     { text_field(session, &draft, Field::Expected) }
                 }
                 if shows_options {
-                    { option_controls(session, &props.nodes, props.has_programs, &draft) }
+                    { option_controls(session, &props.nodes, &props.named_clients, props.has_programs, &draft) }
                 }
                 if offers_revisions { { revision_controls(session, &draft) } }
             </div>
-            <div class="request-latest" role="status">{ response }</div>
+            <div class="request-latest">{ response }</div>
             <p class="problem" id="request-problem" role="alert">{ problem_text(problem) }</p>
         </form>
     }
@@ -146,13 +153,17 @@ fn use_draft(props: &Props) -> UseStateHandle<Draft> {
         }
     });
 
-    // Without an option for the chosen node, the *Send to* menu falls back to "any node".
+    // Without an option for the chosen node or client, its menu falls back to the default.
     let is_target_gone = draft.via.is_some_and(|node| !props.nodes.contains(&node));
-    use_effect_with(is_target_gone, {
+    let is_client_gone =
+        matches!(&draft.client, Sender::Actor(name) if !props.named_clients.contains(name));
+    use_effect_with((is_target_gone, is_client_gone), {
         let draft = draft.clone();
-        move |&is_target_gone| {
-            if is_target_gone {
-                draft.set(Draft { via: None, ..(*draft).clone() });
+        move |&(is_target_gone, is_client_gone)| {
+            if is_target_gone || is_client_gone {
+                let via = if is_target_gone { None } else { draft.via };
+                let client = if is_client_gone { YOU } else { draft.client.clone() };
+                draft.set(Draft { client, via, ..(*draft).clone() });
             }
         }
     });
@@ -239,21 +250,25 @@ pub(super) fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field
 #[cfg(test)]
 mod tests {
     use kvorum_playground::{Input, Playground};
+    use kvorum_raft::store::ClientId;
 
     use super::*;
 
     #[test]
     fn another_clients_request_does_not_replace_the_users() {
         let mut playground = Playground::new(3, 1);
-        for line in ["set a 1 &", "as c2 set a 2 &", "as c1 set a 3 &"] {
+        for line in
+            ["client Ada add", "set a 1 &", "as Ada get a &", "as c2 set a 2 &", "as c1 set a 3 &"]
+        {
             playground.apply(Input::Console(line.to_string())).unwrap();
         }
         let traces = playground.view().request_traces.into_iter();
         let requests: Vec<_> = traces.map(|trace| (trace, None)).collect();
 
-        let shown = |chosen| latest_own(&requests, chosen).unwrap().0.line();
+        let shown = |chosen| latest_own(&requests, &chosen).unwrap().0.line();
 
-        assert_eq!(shown(ClientId::YOU), "set a 1");
-        assert_eq!(shown(ClientId::named(2).unwrap()), "as c2 set a 2");
+        assert_eq!(shown(YOU), "set a 1");
+        assert_eq!(shown(Sender::Client(ClientId::named(2).unwrap())), "as c2 set a 2");
+        assert_eq!(shown(Sender::Actor(ActorName::new("Ada").unwrap())), "Ada: get a");
     }
 }

@@ -6,6 +6,7 @@ use kvorum_playground::{Input, Playground};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
 use kvorum_render::format::sentences::sentence;
+use kvorum_script::Sender;
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use yew::{Callback, TargetCast, UseStateHandle};
 
@@ -15,6 +16,9 @@ use crate::browser::focus;
 use crate::model::startup::{StartupContext, StorageKey};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
+
+/// The client that sends a request unless the user chooses another.
+pub(super) const YOU: Sender = Sender::Client(ClientId::YOU);
 
 /// A text field in the request bar.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,7 +73,7 @@ pub(super) struct Draft {
     pub(super) lifetime: String,
     /// The revision that the key must have, or nothing if any will do.
     pub(super) revision: String,
-    pub(super) client: ClientId,
+    pub(super) client: Sender,
     /// The node to send the request to, or `None` for any node.
     pub(super) via: Option<NodeId>,
     pub(super) consistency: Consistency,
@@ -110,7 +114,7 @@ impl Draft {
             expected: String::new(),
             lifetime: String::new(),
             revision: String::new(),
-            client: ClientId::YOU,
+            client: YOU,
             via: None,
             consistency: Consistency::default(),
             shows_expected: false,
@@ -195,9 +199,7 @@ impl Draft {
 
     /// Whether the user has chosen a client, a node, or a kind of read other than the default.
     pub(super) fn has_choices(&self) -> bool {
-        self.client != ClientId::YOU
-            || self.via.is_some()
-            || self.consistency != Consistency::default()
+        self.client != YOU || self.via.is_some() || self.consistency != Consistency::default()
     }
 
     /// Serializes the key and value so that [`Self::initial`] can restore them after a reload.
@@ -230,9 +232,9 @@ impl Draft {
 
         // Retrying a read is harmless, so reads use the normal client even if the user has chosen
         // "you, no retries".
-        let is_own_read = matches!(verb, Verb::Get | Verb::Watch) && self.client.is_own();
-        let client = if is_own_read { ClientId::YOU } else { self.client };
-        Ok(Action::Request { client, operation, via: self.via })
+        let is_own_read = operation.is_read() && self.client == Sender::Client(ClientId::ONCE);
+        let client = if is_own_read { YOU } else { self.client.clone() };
+        Ok(client.request(operation, self.via))
     }
 }
 

@@ -2,10 +2,11 @@
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_sim::cluster::Consistency;
+use kvorum_script::Sender;
+use kvorum_sim::cluster::{ActorName, Consistency};
 use yew::{Callback, Html, UseStateHandle, html};
 
-use super::draft::{Draft, Verb, edit_callback, sample_request, send_callback};
+use super::draft::{Draft, Verb, YOU, edit_callback, sample_request, send_callback};
 use crate::browser::focus;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
@@ -17,6 +18,7 @@ use crate::ui::widgets::permit::Permit;
 pub(super) fn option_controls(
     session: &Session,
     nodes: &[NodeId],
+    named_clients: &[ActorName],
     has_programs: bool,
     draft: &UseStateHandle<Draft>,
 ) -> Html {
@@ -47,7 +49,7 @@ pub(super) fn option_controls(
                     { compare_label }
                 </button>
             </Permit>
-            { client_select(draft) }
+            { client_select(named_clients, draft) }
             { node_select(session, nodes, draft) }
             { consistency_select(session, has_programs, draft) }
         </>
@@ -74,9 +76,8 @@ pub(super) fn choices_in_force(draft: &UseStateHandle<Draft>) -> Html {
         }
     };
 
-    let client = (draft.client != ClientId::YOU).then(|| {
-        button(format!("Client: {}", client_name(draft.client)), |it| it.client = ClientId::YOU)
-    });
+    let client = (draft.client != YOU)
+        .then(|| button(format!("Client: {}", client_name(&draft.client)), |it| it.client = YOU));
     let node = draft.via.map(|node| button(format!("Send to: {node}"), |it| it.via = None));
     let reads = (draft.consistency != Consistency::default()).then(|| {
         let label = format!("Reads: {}", draft.consistency.name());
@@ -92,33 +93,42 @@ pub(super) fn choices_in_force(draft: &UseStateHandle<Draft>) -> Html {
     }
 }
 
-/// The number of named clients that the menu offers. The console accepts more.
-const NAMED_CLIENT_COUNT: u32 = 5;
+/// How many of the numbered clients the menu offers. The console accepts more.
+const NUMBERED_CLIENT_COUNT: u32 = 5;
 
-/// The clients that the user can choose from: their own two, followed by `c1`, `c2`, and so on.
-fn selectable_clients() -> impl Iterator<Item = ClientId> {
-    let named_clients = (1..=NAMED_CLIENT_COUNT).filter_map(ClientId::named);
-    [ClientId::YOU, ClientId::ONCE].into_iter().chain(named_clients)
+/// The clients that the user can choose from: their own two, those with cards, and then `c1`, `c2`,
+/// and so on.
+fn selectable_clients(named_clients: &[ActorName]) -> Vec<Sender> {
+    let own = [ClientId::YOU, ClientId::ONCE].map(Sender::Client);
+    let named = named_clients.iter().filter(|name| !name.is_numbered()).cloned().map(Sender::Actor);
+    let numbered = (1..=NUMBERED_CLIENT_COUNT).filter_map(ClientId::named).map(Sender::Client);
+    own.into_iter().chain(named).chain(numbered).collect()
 }
 
 /// A client's name in the *Client* menu, which is also the value of its option.
-fn client_name(client: ClientId) -> String {
+fn client_name(client: &Sender) -> String {
     match client {
-        ClientId::ONCE => "you, no retries".to_string(),
-        _ => client.to_string(),
+        Sender::Client(ClientId::ONCE) => "you, no retries".to_string(),
+        Sender::Client(client) => client.to_string(),
+        Sender::Actor(name) if name.as_str() == "you" => "you (the card)".to_string(),
+        Sender::Actor(name) => name.to_string(),
     }
 }
 
 /// The menu for choosing which client sends the request.
-fn client_select(draft: &UseStateHandle<Draft>) -> Html {
-    let onchange = edit_callback(draft, |draft, name| {
-        let chosen = selectable_clients().find(|client| client_name(*client) == name);
-        draft.client = chosen.unwrap_or(ClientId::YOU);
+fn client_select(named_clients: &[ActorName], draft: &UseStateHandle<Draft>) -> Html {
+    let clients = selectable_clients(named_clients);
+    let onchange = edit_callback(draft, {
+        let clients = clients.clone();
+        move |draft, name| {
+            let chosen = clients.iter().find(|client| client_name(client) == name);
+            draft.client = chosen.cloned().unwrap_or(YOU);
+        }
     });
-    let option = |client: ClientId| {
+    let option = |client: &Sender| {
         let name = client_name(client);
         html! {
-            <option key={name.clone()} value={name.clone()} selected={draft.client == client}>
+            <option key={name.clone()} value={name.clone()} selected={draft.client == *client}>
                 { name }
             </option>
         }
@@ -132,7 +142,7 @@ fn client_select(draft: &UseStateHandle<Draft>) -> Html {
                 {onchange}
                 title="Choose which client sends the request. Each client has its own session."
             >
-                { for selectable_clients().map(option) }
+                { for clients.iter().map(option) }
             </select>
         </div>
     }

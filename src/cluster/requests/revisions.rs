@@ -130,6 +130,9 @@ pub(super) fn with_options(draft: &Draft, operation: Operation) -> Result<Operat
 
 #[cfg(test)]
 mod tests {
+    use kvorum_script::Sender;
+    use kvorum_sim::cluster::ActorName;
+
     use super::*;
 
     fn draft(lifetime: &str, revision: &str) -> Draft {
@@ -162,6 +165,15 @@ mod tests {
         ] {
             assert_eq!(outcome(&draft("2 s", " 7"), verb), expected);
         }
+    }
+
+    #[test]
+    fn a_named_client_sends_the_same_requests() {
+        let ada = Sender::Actor(ActorName::new("Ada").unwrap());
+        let draft = Draft { client: ada, ..draft("2s", "0") };
+
+        assert_eq!(outcome(&draft, Verb::Set), "as Ada set city Oslo ttl 2s if revision 0");
+        assert_eq!(outcome(&draft, Verb::Get), "as Ada get city");
     }
 
     #[test]

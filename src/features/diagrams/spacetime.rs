@@ -103,8 +103,8 @@ fn message_table(session: &Session, diagram: &Spacetime) -> Html {
         html! {
             <tr key={trace.id.to_string()} data-message={trace.id.to_string()}>
                 <td>{ seek_button(session, trace.sent_at) }</td>
-                <td>{ trace.from.to_string() }</td>
-                <td>{ trace.to.to_string() }</td>
+                <td>{ session.state().client_name(trace.from) }</td>
+                <td>{ session.state().client_name(trace.to) }</td>
                 <td>{ message_name(trace.shape) }</td>
                 <td>{ describe_outcome(trace) }</td>
             </tr>

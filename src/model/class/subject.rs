@@ -9,6 +9,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 struct Encoded {
     nodes: Vec<NodeId>,
     clients: Vec<ClientId>,
+    #[serde(default)]
+    keys: Vec<String>,
     /// The fields of each [`EntryRange`].
     entries: Vec<(u64, u64, Option<NodeId>, Option<u64>)>,
     request: Option<u64>,
@@ -24,6 +26,7 @@ pub(super) fn serialize<S: Serializer>(
     let Subject {
         nodes,
         clients,
+        keys,
         entries,
         request,
         message,
@@ -40,11 +43,11 @@ pub(super) fn serialize<S: Serializer>(
         Some((MessageKind::ALL.iter().position(|known| *known == kind)?, from, to))
     });
     let flags = [client, lease, members, progress, history, basics];
-    Encoded { nodes, clients, entries, request, message, flags }.serialize(serializer)
+    Encoded { nodes, clients, keys, entries, request, message, flags }.serialize(serializer)
 }
 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Subject, D::Error> {
-    let Encoded { nodes, clients, entries, request, message, flags } =
+    let Encoded { nodes, clients, keys, entries, request, message, flags } =
         Encoded::deserialize(deserializer)?;
 
     let to_range = |(first, last, node, term)| EntryRange { first, last, node, term };
@@ -56,6 +59,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     Ok(Subject {
         nodes,
         clients,
+        keys,
         entries,
         request,
         message,

@@ -58,7 +58,7 @@ impl AppState {
         let run_before = self.playground.run_id();
         let branch_before = self.playground.branch();
         let affects_cluster = is_action(&input);
-        let awaits_response = matches!(input, Input::Act(Action::Request { .. }));
+        let awaits_response = matches!(&input, Input::Act(action) if action.operation().is_some());
         self.apply(input)?;
         if affects_cluster && self.playground.run_id() == run_before {
             self.adopt_run();

@@ -156,6 +156,7 @@ fn a_follower_highlights_and_pins_what_the_host_does() {
     let subject = Subject {
         entries: vec![EntryRange { first: 2, last: 3, node: Some(NodeId(1)), term: None }],
         message: Some(MessageFilter { kind: MessageKind::RequestVote, from: None, to: None }),
+        keys: vec!["lock".to_string()],
         progress: true,
         ..Subject::default()
     };

@@ -126,6 +126,39 @@ async fn any_number_of_clients_fits_on_every_screen() -> Outcome {
 }
 
 #[tokio::test]
+#[ignore = "thorough"]
+async fn a_client_sends_requests_from_its_menu_and_from_the_request_bar() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&nodes=3&mode=watch&speed=1000", async |page| {
+            page.wait_for_leader_except(&[]).await?;
+            page.click("button", "Add client").await?;
+
+            // The bar says who sends while its options are hidden.
+            page.click("button", "More").await?;
+            page.select_option("Client", "Ada").await?;
+            page.click("button", "More").await?;
+            page.wait_for_text_in("group", "Options in force", "Client: Ada").await?;
+            page.click("button", "Set").await?;
+            page.wait_for_text_in("group", "Ada", "saved").await?;
+
+            // The menu takes a key.
+            page.click("button", "Actions for Ada").await?;
+            page.fill("Key for Ada", "visits").await?;
+            page.click("button", "Add 1 to visits").await?;
+            page.wait_for_text_in("region", "Log", "visits = 1").await?;
+
+            // A paused client says why it can't send, and a removed one is no longer chosen.
+            page.click("button", "Pause Ada").await?;
+            page.click("button", "Get").await?;
+            page.wait_for_text("The client Ada is paused, so resume it first.").await?;
+            page.click("button", "Actions for Ada").await?;
+            page.click("button", "Remove Ada").await?;
+            Ok(page.wait_until_gone("group", "Options in force").await?)
+        })
+        .await
+}
+
+#[tokio::test]
 async fn a_client_can_be_named_started_and_cut_off_with_the_keyboard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=3&mode=watch&speed=1000", async |page| {

@@ -7,6 +7,7 @@ mod counters;
 mod locks;
 mod processes;
 mod random;
+mod requests;
 mod syntax;
 mod transfers;
 

@@ -38,6 +38,7 @@ fn show_directives_are_parsed_into_subjects() {
             entries_on(n2),
         ],
         clients: Vec::new(),
+        keys: Vec::new(),
         request: None,
         message: Some(MessageFilter {
             kind: MessageKind::AppendEntries,

@@ -265,7 +265,7 @@ impl Episode {
         for action in actions {
             // Send requests in the background, because the teacher may have moved on before the
             // response arrived.
-            let is_request = action.asker().is_some();
+            let is_request = action.sends_request();
             commands.push(if is_request { format!("{action} &") } else { action.to_string() });
         }
 

@@ -54,7 +54,7 @@ use crate::history::{LogLine, RealClients};
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
 pub(crate) use self::captions::requests::operation_label;
-pub(crate) use self::captions::situation::explain_missing_majority;
+pub(crate) use self::captions::situation::{explain_missing_majority, narrated_requests};
 pub(crate) use self::pace::activity::is_informative_response;
 pub(crate) use self::queries::clients::{
     committed_store, find_entry, half_transfer, held_locks, stale_lock,
@@ -159,6 +159,9 @@ pub struct Director {
     first_reading_time: RealTime,
     /// Whether the director controls the speed, which lets it wait for `first_reading_time`.
     is_pacing: bool,
+    /// Whether real programs' requests run in this cluster, rather than in a server that it follows.
+    /// Stopping the picture would then stop those programs too.
+    is_serving: bool,
     /// The last beat that was shown long enough to be read, unless the user has acted since.
     previous: Option<Beat>,
     /// The beats about events that are waiting to be shown, oldest first.
@@ -361,7 +364,13 @@ impl Director {
     /// Chooses the automatic speed for the next [`TICK`], or returns `None` to freeze the cluster
     /// until the captions catch up. A lesson that's waiting for an event shows its own caption, so
     /// it's never held up.
-    pub(crate) fn tick(&mut self, cluster: &Cluster, is_lesson_waiting: bool) -> Option<TimeScale> {
+    pub(crate) fn tick(
+        &mut self,
+        cluster: &Cluster,
+        is_lesson_waiting: bool,
+        is_serving: bool,
+    ) -> Option<TimeScale> {
+        self.is_serving = is_serving;
         self.is_pacing = !is_lesson_waiting;
         if self.is_pacing && self.is_caption_behind() {
             return None;
@@ -371,7 +380,8 @@ impl Director {
             is_lesson_waiting,
             needs_slow_motion: self.needs_slow_motion(is_lesson_waiting),
             is_first_write: self.is_first_write(),
-            is_hurried: self.situation.serves_real_client,
+            is_hurried: self.situation.serves_real_client
+                || (is_serving && self.situation.expires_real_lock),
         };
         let mut scale = self.pace.tick(cluster, request);
 
@@ -389,7 +399,9 @@ impl Director {
         if self.unread_first_of_kind().is_some_and(|beat| self.is_outdated_description(beat)) {
             return true;
         }
-        let holds_playback = |beat: &Beat| beat.is_key_moment() && !beat.is_in_passing();
+        let holds_playback = |beat: &Beat| {
+            beat.is_key_moment() && !beat.is_in_passing() && !self.would_stall_program(beat)
+        };
         if self.queue.iter().any(holds_playback) {
             return true;
         }
@@ -410,7 +422,14 @@ impl Director {
         }
         // Another program takes an expired lock within milliseconds.
         let is_real_expiry = beat.kind == BeatKind::LockExpired && beat.is_of_real_client();
-        is_new_leader || is_real_expiry || beat.kind.needs_slow_motion()
+        is_new_leader
+            || (is_real_expiry && !self.would_stall_program(beat))
+            || beat.kind.needs_slow_motion()
+    }
+
+    /// Whether waiting for `beat` to be read would delay the requests of the programs it's about.
+    fn would_stall_program(&self, beat: &Beat) -> bool {
+        self.is_serving && beat.is_of_real_client()
     }
 
     /// Whether `shown` describes a state that the cluster has since moved on from.

@@ -4,7 +4,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Key, TtlClock};
 use kvorum_script::CurlAnswer;
 use kvorum_script::recording::TimedAction;
-use kvorum_sim::cluster::{Action, ActionError, Operation};
+use kvorum_sim::cluster::{ActionError, Operation};
 
 use crate::history::Base;
 use crate::{Input, Playground, Ticket};
@@ -45,10 +45,6 @@ pub fn has_real_lifetimes(base: Option<&Base>, actions: &[TimedAction]) -> bool 
         return true;
     }
 
-    actions.iter().any(|timed| match &timed.action {
-        Action::Request { operation, .. } if let Some(command) = operation.command() => {
-            command.ttls().any(|ttl| ttl.clock() == TtlClock::Real)
-        }
-        _ => false,
-    })
+    let mut commands = actions.iter().filter_map(|timed| timed.action.operation()?.command());
+    commands.any(|command| command.ttls().any(|ttl| ttl.clock() == TtlClock::Real))
 }

@@ -15,6 +15,7 @@ pub(super) fn record_keys(action: &ActorAction, recent_keys: &mut RecentKeys) {
         ActorAction::Start(Routine::Watch { key, other }) => [Some(key), other.as_ref()],
         ActorAction::Start(Routine::Transfer { from, to, .. }) => [Some(from), Some(to)],
         ActorAction::Write(write) => [Some(&write.key), None],
+        ActorAction::Send { operation, .. } => [operation.key(), None],
         _ => return,
     };
     for key in keys.into_iter().flatten() {

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
+use kvorum_raft::store::ClientId;
 use kvorum_raft::{Index, NodeId, Note, Term};
 use kvorum_sim::check::{Evidence, Violation};
 use kvorum_sim::cluster::{
@@ -321,6 +322,15 @@ impl<'a> LogLine<'a> {
             sentence.plain = generic_text;
         }
 
+        if let Some(fact) = self.fact()
+            && let Some(client) = unnamed_actor(fact)
+            && let Some(name) = self.real_clients.actor_name(client)
+            && let Some(text) = fact.with_client_name(name.as_str())
+        {
+            sentence.plain.clone_from(&text);
+            sentence.text = text;
+        }
+
         if let Some(
             fact @ (FactKind::Request { id, client, .. } | FactKind::Answered { id, client, .. }),
         ) = self.fact()
@@ -346,6 +356,19 @@ impl<'a> LogLine<'a> {
 
         sentence
     }
+}
+
+/// The simulated client with a card that a fact mentions only by its ID.
+fn unnamed_actor(fact: &FactKind) -> Option<ClientId> {
+    let client = match fact {
+        FactKind::Answered { client, actor_name: None, .. } => client,
+        FactKind::Lost { from, to, .. } | FactKind::Handled { from, to, .. } => match (from, to) {
+            (Endpoint::Client(client), _) | (_, Endpoint::Client(client)) => client,
+            _ => return None,
+        },
+        _ => return None,
+    };
+    client.is_actor().then_some(*client)
 }
 
 impl LogItem {

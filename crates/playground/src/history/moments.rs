@@ -32,11 +32,10 @@ pub(super) fn label(fact: &FactKind) -> Option<String> {
 
         // Writes from a background workload would crowd out everything else.
         FactKind::Answered {
-            client,
             operation: Operation::Write(command),
             answer: Answer::Outcome(Outcome::Written),
             ..
-        } if client.is_by_hand() => return write_label(command),
+        } if fact.is_by_hand() => return write_label(command),
         _ => return None,
     };
     Some(format!("{node} {verb}"))

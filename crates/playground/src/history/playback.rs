@@ -52,10 +52,12 @@ pub(crate) fn request_filter() -> impl FnMut(&RequestTrace) -> bool {
     move |request| {
         count += 1;
 
-        let has_seen_kind =
-            if request.client.is_own() { &mut has_seen_own } else { &mut has_seen_other };
-        let is_latest_of_kind = !*has_seen_kind;
-        *has_seen_kind = true;
+        let is_latest_of_kind = match request.client {
+            // Its card remembers its last response.
+            client if client.is_actor() => false,
+            client if client.is_own() => !std::mem::replace(&mut has_seen_own, true),
+            _ => !std::mem::replace(&mut has_seen_other, true),
+        };
 
         let is_membership_change = request.operation.key().is_none();
         let is_awaited =
@@ -289,8 +291,7 @@ impl Playback {
     /// than by a background workload. The most recent ones are also kept for display.
     fn take_finished_manual_requests(&mut self) -> Vec<RequestTrace> {
         let finished = self.run.cluster_mut().take_finished();
-        let manual_requests: Vec<_> =
-            finished.filter(|request| request.client.is_by_hand()).collect();
+        let manual_requests: Vec<_> = finished.filter(RequestTrace::is_by_hand).collect();
 
         for request in &manual_requests {
             self.keep_for_display(request);

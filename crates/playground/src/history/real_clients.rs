@@ -6,7 +6,7 @@
 use kvorum_raft::store::{ClientId, Request, Revision};
 use kvorum_raft::{Index, Payload};
 use kvorum_script::RealClient;
-use kvorum_sim::cluster::{Cluster, FactKind, Hop, Machine, RequestId};
+use kvorum_sim::cluster::{ActorName, Cluster, FactKind, Hop, Machine, RequestId};
 
 use super::LogLine;
 use super::playback::Playback;
@@ -39,6 +39,11 @@ impl<'a> RealClients<'a> {
             return format!("{} (HTTP)", client.name);
         }
         client.name.clone()
+    }
+
+    /// The name on the card of a simulated client, for the facts that only have its ID.
+    pub(crate) fn actor_name(self, id: ClientId) -> Option<&'a ActorName> {
+        self.playback?.run.cluster().actor_name(id)
     }
 
     pub(crate) fn name_of(self, id: ClientId) -> Option<String> {

@@ -47,7 +47,7 @@ pub(crate) fn build_view_with(playback: &Playback, real_clients: RealClients<'_>
     view.summary.is_unchecked = is_linearizability_undecided(&playback.run);
 
     if !cluster.actors().is_empty() {
-        view.clients = clients::client_views(cluster);
+        view.clients = clients::client_views(cluster, &playback.operation_history.stale_reads);
     }
     if !cluster.actors().is_empty() || !real_clients.shown.is_empty() {
         view.log_list = log_list::log_list(playback, real_clients);

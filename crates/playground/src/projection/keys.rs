@@ -12,6 +12,8 @@ use crate::view::LifetimeView;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CardKeys {
     pub recent: RecentKeys,
+    /// The keys that a lesson's step is about, which come before the recent ones.
+    pub discussed: Vec<String>,
     /// A node, a key, and the key's value there, for each recent key and each node that has a
     /// store. Values are shortened the same way as in a view.
     pub values: Vec<(NodeId, String, Option<String>)>,

@@ -92,6 +92,7 @@ fn rows(
             term: entry.term.0,
             sender,
             text: command.map_or_else(|| what(&entry.payload), command_label),
+            keys: command.into_iter().flat_map(changed_keys).collect(),
             kind: match command {
                 Some(command) if command.is_renewal() => RowKind::Renewal,
                 _ if sender.is_some() => RowKind::Write,
@@ -106,6 +107,10 @@ fn rows(
     }
     rows.reverse();
     rows
+}
+
+fn changed_keys(command: &Command) -> impl Iterator<Item = String> {
+    command.changes().map(|(key, _)| key.to_string())
 }
 
 fn request_in(entry: &Entry) -> Option<Request> {

@@ -31,7 +31,7 @@ pub fn request_trace(
     named_request_trace(request, None, now, replica_counter)
 }
 
-/// Like [`request_trace`], for a request that may come from a real program with a name.
+/// Like [`request_trace`], for a request that may come from a client with a card.
 pub(crate) fn named_request_trace(
     request: &RequestTrace,
     sender_name: Option<String>,
@@ -307,7 +307,8 @@ pub fn request_facts(request: &RequestTrace, stale_reads: &StaleReads) -> Reques
         operation,
         is_read: request.operation.is_read(),
         is_change: matches!(request.operation, Operation::Change(_)),
-        answer: response.map(|response| (response_kind(response), brief_result(request, response))),
+        answer: response
+            .map(|response| (response_kind(response), brief_result(&request.operation, response))),
         node,
         missed: stale_reads.missed_write(request.id.0).map(ToString::to_string),
         breaks_linearizability: false,
@@ -315,9 +316,9 @@ pub fn request_facts(request: &RequestTrace, stale_reads: &StaleReads) -> Reques
 }
 
 /// Like [`brief_answer`], but doesn't claim that a renewal or a mere check has saved anything.
-fn brief_result(request: &RequestTrace, response: &Answer) -> String {
+pub(crate) fn brief_result(operation: &Operation, response: &Answer) -> String {
     let changes_nothing = |command: &&Command| command.changes().next().is_none();
-    match request.operation.command().filter(changes_nothing) {
+    match operation.command().filter(changes_nothing) {
         Some(command) if *response == Answer::Outcome(Outcome::Written) => {
             if command.txn().is_some() { "checked" } else { "renewed" }.to_string()
         }

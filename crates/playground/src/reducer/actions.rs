@@ -43,6 +43,13 @@ impl Playground {
         let (request_id, finished_requests) =
             history.act(playback, action).map_err(Problem::Refused)?;
         self.deliver_answers(&finished_requests);
+
+        // Killing or removing a client ends its requests, which a lesson or script may be awaiting.
+        if !finished_requests.is_empty() {
+            self.poll_lesson_wait(&finished_requests);
+            // The script prints its own errors, which aren't this action's fault.
+            let _ = self.poll_script_wait(&finished_requests);
+        }
         Ok(request_id)
     }
 

@@ -173,7 +173,7 @@ impl Console {
             }
         }
 
-        self.answers.ended(request.client, answer);
+        self.answers.finished(request);
     }
 
     /// Prints a response, with enough context for the user to tell which request it belongs to.
@@ -185,7 +185,7 @@ impl Console {
     ) {
         let mut parts = Vec::new();
         if !request.client.is_own() {
-            parts.push(request.client.to_string());
+            parts.push(request.client_name());
         }
 
         let directly_follows_request = pending.next_line_id == self.next_line_id;

@@ -8,7 +8,7 @@ use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_script::{Step, parse_line};
 use kvorum_sim::cluster::{Action, Cluster};
 
-use crate::director::is_waiting_watch;
+use crate::director::narrated_requests;
 use crate::history::branch::Destination;
 use crate::jobs::causality::CauseCache;
 use crate::{Input, Playground};
@@ -94,12 +94,8 @@ impl Playground {
     /// Whether the captions have finished and no manually sent request is in progress. Real
     /// programs don't count, because they never finish.
     pub fn is_idle(&self) -> bool {
-        let mut pending_requests = self.run().cluster().request_traces();
-        let real_clients = self.real_clients();
         !self.director.is_narrating()
-            && pending_requests.all(|it| {
-                !it.client.is_by_hand() || is_waiting_watch(it) || real_clients.contains(it.client)
-            })
+            && narrated_requests(self.run().cluster(), self.real_clients()).next().is_none()
     }
 
     /// Whether a real program's request is in progress.

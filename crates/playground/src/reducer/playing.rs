@@ -108,7 +108,8 @@ impl Playground {
 
             let cluster = self.context.run.playback.run.cluster();
             let is_lesson_waiting = self.context.lesson_wait.is_some();
-            let result = match self.director.tick(cluster, is_lesson_waiting) {
+            let is_serving = self.outside_requests.has_regular_callers();
+            let result = match self.director.tick(cluster, is_lesson_waiting, is_serving) {
                 Some(scale) => self.play_at_scale(scale, TICK, budget),
                 // The cluster stands still while the user reads the caption.
                 None => Ok(()),

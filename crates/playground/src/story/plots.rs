@@ -134,7 +134,7 @@ fn both_have_read(stage: &Stage<'_>) -> Option<Telling> {
         ),
         _ => return None,
     };
-    Some(Telling::new(text, &stage.both()).at_entry(revision))
+    Some(Telling::new(text, &stage.both()).at_entry(stage.index_of(revision)))
 }
 
 fn update_is_lost(stage: &Stage<'_>) -> Option<Telling> {
@@ -150,7 +150,7 @@ fn update_is_lost(stage: &Stage<'_>) -> Option<Telling> {
          overwrote {}'s write without having read it.",
         late.name, first.name
     );
-    Some(Telling::new(text, &[late]).at_entry(revision))
+    Some(Telling::new(text, &[late]).at_entry(stage.index_of(revision)))
 }
 
 fn one_write_is_rejected(stage: &Stage<'_>) -> Option<Telling> {
@@ -179,7 +179,7 @@ fn both_additions_count(stage: &Stage<'_>) -> Option<Telling> {
         "{} read 1 this time and wrote 2. With a revision and a retry, both additions count.",
         late.name
     );
-    Some(Telling::new(text, &[late]).at_entry(revision))
+    Some(Telling::new(text, &[late]).at_entry(stage.index_of(revision)))
 }
 
 const fn write(value: &'static str, is_fenced: bool) -> Task<'static> {
@@ -230,11 +230,12 @@ fn ada_has_written(stage: &Stage<'_>) -> Option<Telling> {
     stage.revision_if(REPORT, "draft")?;
     require(stage.has_finished_writing(stage.ada))?;
 
+    let entry = stage.index_of(token);
     let text = format!(
-        "Ada took the lock in entry {token} and wrote `report = draft`. Only the leader times the \
+        "Ada took the lock in entry {entry} and wrote `report = draft`. Only the leader times the \
          lock, and each renewal restarts that timer."
     );
-    Some(Telling::new(text, &[stage.ada]).at_entry(token))
+    Some(Telling::new(text, &[stage.ada]).at_entry(stage.index_of(token)))
 }
 
 fn bob_is_waiting(stage: &Stage<'_>) -> Option<Telling> {
@@ -265,7 +266,7 @@ fn ada_is_frozen(stage: &Stage<'_>) -> Option<Telling> {
          A frozen client can't renew its lock."
             .to_string()
     };
-    Some(Telling::new(text, &[stage.ada]).at_entry(token))
+    Some(Telling::new(text, &[stage.ada]).at_entry(stage.index_of(token)))
 }
 
 /// The old token of Ada, provided that Ada is still frozen and has lost the lock without knowing.
@@ -299,18 +300,18 @@ fn bob_has_written(stage: &Stage<'_>) -> Option<Telling> {
         "Bob took the lock (#{token}) and wrote `report = final`. Ada still believes in the old \
          lock (#{old_token}), so two clients think that they hold it."
     );
-    Some(Telling::new(text, &stage.both()).at_entry(revision))
+    Some(Telling::new(text, &stage.both()).at_entry(stage.index_of(revision)))
 }
 
 fn late_write_does_damage(stage: &Stage<'_>) -> Option<Telling> {
     let revision = stage.revision_if(REPORT, "old")?;
     let Some((index, Anomaly::StaleWrite { lock, .. })) = &stage.ada.anomaly else { return None };
-    require(index.get() == revision && lock.value.as_ref()?.as_str() == BOB)?;
+    require(index.get() == stage.index_of(revision) && lock.value.as_ref()?.as_str() == BOB)?;
     require(stage.has_finished_writing(stage.ada))?;
 
     let text = "Ada woke up and wrote `report = old` while Bob held the lock. Raft committed that \
         like any other write, and Bob's report is gone.";
-    Some(Telling::new(text, &[stage.ada]).at_entry(revision))
+    Some(Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision)))
 }
 
 fn late_write_bounces_off(stage: &Stage<'_>) -> Option<Telling> {
@@ -384,7 +385,10 @@ fn first_write_is_half(stage: &Stage<'_>) -> Option<Telling> {
 
     let text = "Ada's first write took 50 from `checking`. It takes a second write to add that to \
         `savings`.";
-    Some(once_bob_has_looked(stage, Telling::new(text, &[stage.ada]).at_entry(revision)))
+    Some(once_bob_has_looked(
+        stage,
+        Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision)),
+    ))
 }
 
 fn money_is_gone(stage: &Stage<'_>) -> Option<Telling> {
@@ -394,7 +398,7 @@ fn money_is_gone(stage: &Stage<'_>) -> Option<Telling> {
 
     let text = "Ada was killed between the two writes. Bob sees a total of 50, and Raft can't \
         help, because it never knew that the writes belonged together.";
-    Some(Telling::new(text, &stage.both()).at_entry(revision))
+    Some(Telling::new(text, &stage.both()).at_entry(stage.index_of(revision)))
 }
 
 fn transaction_is_planned(stage: &Stage<'_>) -> Option<Telling> {
@@ -412,10 +416,14 @@ fn first_write_is_whole(stage: &Stage<'_>) -> Option<Telling> {
     require(revision == other_revision && matches!(stage.ada.belief, Belief::Transferred(_)))?;
 
     let text = format!(
-        "Ada's first write is the whole transfer. Entry {revision} changed both accounts, so there \
-         was no moment in between."
+        "Ada's first write is the whole transfer. Entry {} changed both accounts, so there \
+         was no moment in between.",
+        stage.index_of(revision)
     );
-    Some(once_bob_has_looked(stage, Telling::new(text, &[stage.ada]).at_entry(revision)))
+    Some(once_bob_has_looked(
+        stage,
+        Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision)),
+    ))
 }
 
 fn money_is_safe(stage: &Stage<'_>) -> Option<Telling> {
@@ -425,5 +433,5 @@ fn money_is_safe(stage: &Stage<'_>) -> Option<Telling> {
 
     let text = "Again, Ada was killed after one write, but Bob sees a total of 100. Whenever a \
         client dies, all of its transaction happens or none of it does.";
-    Some(Telling::new(text, &stage.both()).at_entry(revision))
+    Some(Telling::new(text, &stage.both()).at_entry(stage.index_of(revision)))
 }

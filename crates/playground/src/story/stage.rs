@@ -1,9 +1,10 @@
 //! The questions that a demonstration's steps ask about their two clients and the store.
 
-use kvorum_raft::store::{Key, Request, Store, Stored};
+use kvorum_raft::store::{Key, Request, Revision, Store, Stored};
 use kvorum_sim::cluster::{Actor, Belief, Cluster, Status};
 
 use crate::director::{committed_store, find_entry, held_locks};
+use crate::history::index_of_revision;
 use crate::view::Subject;
 
 pub(super) const ADA: &str = "Ada";
@@ -83,6 +84,11 @@ impl<'a> Stage<'a> {
     /// Whether a client has had the response to its write under the lock.
     pub(super) fn has_finished_writing(&self, actor: &Actor) -> bool {
         actor.waiting_write().is_none() && self.cluster.actor_requests(actor.id).next().is_none()
+    }
+
+    /// The index of the entry that has this revision.
+    pub(super) fn index_of(&self, revision: u64) -> u64 {
+        index_of_revision(self.cluster, Revision(revision))
     }
 
     /// The index of a client's latest applied entry.

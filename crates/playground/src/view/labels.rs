@@ -12,6 +12,19 @@ const MAX_WORD_CHARS: usize = 24;
 /// A transaction's other changes and conditions are only counted.
 const MAX_LISTED_PARTS: usize = 3;
 
+/// A restored store's revisions have 16 digits, of which only the last few tell them apart.
+const MAX_REVISION_DIGITS: usize = 9;
+const KEPT_REVISION_DIGITS: usize = 4;
+
+/// Writes a revision for a place that has little room, as in `#7` or `#…4127`.
+pub fn revision_label(revision: Revision) -> String {
+    let digits = revision.to_string();
+    if digits.len() <= MAX_REVISION_DIGITS {
+        return format!("#{digits}");
+    }
+    format!("#…{}", &digits[digits.len() - KEPT_REVISION_DIGITS..])
+}
+
 /// Describes a request without its conditions, as in `report = old` or `read counter`.
 #[inline(never)]
 pub fn operation_label(operation: &Operation) -> String {
@@ -110,7 +123,7 @@ impl Failure {
                     plain(format!("held by {}", value_label(holder)))
                 }
                 (Some(_), Expected::Revision(_)) => {
-                    about(&unmet.condition.key, format!("#{}", unmet.revision))
+                    about(&unmet.condition.key, revision_label(unmet.revision))
                 }
                 (value, _) => about(&unmet.condition.key, found_value(value)),
             },
@@ -139,7 +152,7 @@ impl Failure {
 fn expected_label(expected: &Expected) -> String {
     match expected {
         Expected::Revision(Revision::MISSING) => "missing".to_string(),
-        Expected::Revision(revision) => format!("#{revision}"),
+        Expected::Revision(revision) => revision_label(*revision),
         Expected::Value(value) => value_label(value),
     }
 }
@@ -158,4 +171,15 @@ fn list<T>(parts: &[T], separator: &str, describe: impl Fn(&T) -> String) -> Str
         labels.push(format!("{} more", parts.len() - MAX_LISTED_PARTS));
     }
     labels.join(separator)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_revision_keeps_the_digits_that_change() {
+        assert_eq!(revision_label(Revision(123_456_789)), "#123456789");
+        assert_eq!(revision_label(Revision(1_790_000_000_000_042)), "#…0042");
+    }
 }

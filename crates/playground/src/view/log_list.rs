@@ -21,6 +21,8 @@ pub struct LogRow {
     pub sender: Option<ClientId>,
     /// The whole command, as in `report = old, if lock is #2`.
     pub text: String,
+    /// The keys that the command changes if it succeeds.
+    pub keys: Vec<String>,
     pub kind: RowKind,
     pub outcome: RowOutcome,
 }

@@ -223,7 +223,7 @@ pub struct RequestTraceView {
     pub id: u64,
     /// The client that sent the request.
     pub client: MessageEnd,
-    /// The name of the real program that the client sent it for.
+    /// The name on the sender's card, which is a simulated client's or a real program's.
     pub sender_name: Option<String>,
     pub operation: Operation,
     /// How long the request took, or how long it has been pending.

@@ -15,6 +15,8 @@ pub struct Subject {
     pub nodes: Vec<NodeId>,
     /// The clients whose cards are highlighted.
     pub clients: Vec<ClientId>,
+    /// The keys that are highlighted wherever they're shown.
+    pub keys: Vec<String>,
     /// The entries that the log table highlights.
     pub entries: Vec<EntryRange>,
     /// The request that its client's box shows, even if the client has sent a newer one.
@@ -55,8 +57,11 @@ pub struct MessageFilter {
 }
 
 impl Subject {
-    /// Whether the sentence is about an entry in this row of the log's list.
+    /// Whether the sentence is about an entry in this row of the log's list, or a key that it changes.
     pub fn has_row(&self, row: &LogRow) -> bool {
+        if row.keys.iter().any(|key| self.keys.contains(key)) {
+            return true;
+        }
         self.entries.iter().any(|range| {
             range.first <= row.last
                 && row.first <= range.last

@@ -1,9 +1,11 @@
 //! The words and marks on a client's card that the app and the exports share.
 
+use kvorum_playground::view::labels::revision_label;
 use kvorum_playground::view::{
     ActivityView, BeliefView, ClientView, MessageEnd, NetworkView, RequestFacts, Status, Tone,
 };
 use kvorum_raft::NodeId;
+use kvorum_raft::store::Revision;
 
 use crate::format::words::side_letter;
 
@@ -85,8 +87,25 @@ pub fn belief_line(client: &ClientView) -> Option<BeliefView> {
     }
 
     let held = client.holds.first()?;
-    let text = format!("{} (#{})", held.key, held.revision);
+    let text = format!("{} ({})", held.key, revision_label(Revision(held.revision)));
     Some(BeliefView { lead: "Holds ", text, is_true: true })
+}
+
+/// The request that takes the card's first line, which it does if a simulated client has neither a
+/// belief nor a routine to show there.
+pub fn request_line(client: &ClientView) -> Option<&str> {
+    let is_line_free = !client.is_real && client.belief.is_none() && client.routine.is_none();
+    let request = &client.activity.as_ref()?.request;
+    (is_line_free && !request.is_empty()).then_some(request)
+}
+
+/// The card's second line, which leaves out a request that's on the first.
+pub fn activity_line(client: &ClientView) -> Option<ActivityView> {
+    let mut activity = client.activity.clone()?;
+    if request_line(client).is_some() {
+        activity.request.clear();
+    }
+    Some(activity)
 }
 
 /// The state of a request, with a mark so that its color isn't the only sign.

@@ -1,5 +1,6 @@
 //! Short labels for the commands that are more than a plain `set`, `delete`, or `cas`.
 
+use kvorum_playground::view::labels::revision_label;
 use kvorum_raft::store::{Command, Expected, KeyChange, Revision, Txn};
 
 use crate::format::columns::truncate_to_columns;
@@ -37,7 +38,7 @@ fn txn_label(txn: &Txn) -> String {
     if txn.is_single() {
         words.extend(txn.conditions().iter().map(|condition| match &condition.expected {
             Expected::Revision(Revision::MISSING) => "if new".to_string(),
-            Expected::Revision(revision) => format!("if #{revision}"),
+            Expected::Revision(revision) => format!("if {}", revision_label(*revision)),
             Expected::Value(value) => format!("if {}", operand(value.as_str())),
         }));
         let ttls = txn.changes().iter().filter_map(|change| change.ttl);

@@ -144,7 +144,7 @@ impl OperationsPainter<'_> {
             return;
         }
 
-        let client = (self.client_name)(bar.client);
+        let client = bar.name_on_card.clone().unwrap_or_else(|| (self.client_name)(bar.client));
         let suffix = if self.stale_reads.contains(bar.id) { " (stale)" } else { "" };
         let text = format!("{client}: {}{suffix}", shortened(&bar.label));
         let width = (self.text_width)(&text);

@@ -46,7 +46,7 @@ impl Condition {
 
 /// Counts the pending requests. A routine can go on forever, so its requests are left out.
 fn count_requests(cluster: &Cluster) -> usize {
-    cluster.request_traces().filter(|request| !request.client.is_actor()).count()
+    cluster.request_traces().filter(|it| it.is_by_hand() || !it.client.is_actor()).count()
 }
 
 fn running_members(cluster: &Cluster) -> impl Iterator<Item = &Node> {

@@ -267,8 +267,13 @@ impl Runner {
     }
 
     /// Advances the run to the time `at`, and to exactly `events` events if that's given. Fails if
-    /// the run never passes through that moment.
-    fn advance_to(&mut self, line: usize, at: Time, events: Option<u64>) -> Result<(), Failure> {
+    /// the run never passes through that moment. `line` is the line to report.
+    pub fn advance_to(
+        &mut self,
+        line: usize,
+        at: Time,
+        events: Option<u64>,
+    ) -> Result<(), Failure> {
         let needs_events = |run: &Run| events.is_none_or(|count| run.cluster().events() < count);
         while needs_events(&self.run) && has_event_by(&mut self.run, at) {
             self.process_event();
@@ -299,6 +304,8 @@ impl Runner {
 
         self.performed_actions.push(PerformedAction { events, at, action: action.clone() });
         self.answers.did(action);
+        // Killing a client ends its requests.
+        self.record_answers(None);
         Ok(request)
     }
 
@@ -385,21 +392,21 @@ impl Runner {
     /// Records the responses to the requests that have finished, and returns the response to
     /// `awaited` if it's among them.
     fn record_answers(&mut self, awaited: Option<RequestId>) -> Option<(Answer, Option<Revision>)> {
-        let mut awaited_response = None;
+        let mut awaited_request = None;
         for request in self.run.cluster_mut().take_finished() {
-            let Some((_, answer)) = request.answer else { continue };
             if Some(request.id) == awaited {
-                awaited_response = Some((request.client, answer, request.revision));
+                awaited_request = Some(request);
             } else {
-                self.answers.ended(request.client, &answer);
+                self.answers.finished(&request);
             }
         }
 
         // Record this one last, so that `expect answer` sees it even if one of the same client's
         // background requests finished in the same event.
-        let (client, answer, revision) = awaited_response?;
-        self.answers.ended(client, &answer);
-        Some((answer, revision))
+        let request = awaited_request?;
+        self.answers.finished(&request);
+        let (_, answer) = request.answer?;
+        Some((answer, request.revision))
     }
 
     /// The current cluster time.

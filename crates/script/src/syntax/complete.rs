@@ -6,7 +6,7 @@ use kvorum_raft::{MessageKind, Rule};
 use kvorum_sim::check::Property;
 
 use super::grammar::GRAMMAR;
-use super::parse::{parse_line, requests};
+use super::parse::parse_line;
 use crate::examples::Example;
 
 /// Returns the words that could complete the last word of `line`, or that could come next if it
@@ -30,6 +30,10 @@ pub fn complete_with_clients(
         [] => GRAMMAR.iter().map(|form| form.name().to_string()).collect(),
         // Nearly every keyword would also be a valid name.
         ["client"] | ["expect", "client"] | ["wait", "until", "client"] => clients.to_vec(),
+        ["as"] => {
+            let numbered = (1..=3).filter_map(ClientId::named).map(|id| id.to_string());
+            clients.iter().cloned().chain(numbered).collect()
+        }
         ["client", _, "rename"] => Vec::new(),
         [command_name, ..] => argument_words(command_name, nodes, keys),
     };
@@ -88,14 +92,10 @@ fn words_in_syntax(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<Strin
                 words.push("leader".to_string());
             }
             "KEY" => words.extend_from_slice(keys),
-            "CLIENT" => words.extend((1..=3).filter_map(ClientId::named).map(|id| id.to_string())),
             "MESSAGE" => words.extend(MessageKind::ALL.iter().map(ToString::to_string)),
             "EXAMPLE" => words.extend(Example::names().map(str::to_string)),
             "RULE" => words.extend(Rule::TABLE.iter().map(|about| about.name.into())),
             "PROPERTY" => words.extend(Property::ALL.iter().map(ToString::to_string)),
-            "REQUEST" => {
-                words.extend(requests::KEY_REQUESTS.iter().map(|(name, _)| (*name).into()))
-            }
             "COMMAND" => words.extend(GRAMMAR.iter().map(|form| form.name().into())),
             "EXPECTATION" => words.extend(argument_words("expect", nodes, keys)),
             // There's nothing to suggest for other placeholders, such as `TIME`.
@@ -151,6 +151,9 @@ mod tests {
         let completions = |line| complete_with_clients(line, &[], &["color".into()], &clients);
 
         assert_eq!(completions("client "), ["Ada", "Bob"]);
+        assert_eq!(completions("as "), ["Ada", "Bob", "c1", "c2", "c3"]);
+        assert_eq!(completions("as Ada s"), ["set"]);
+        assert_eq!(completions("as Ada get c"), ["color"]);
         assert_eq!(completions("client Ada re"), ["remove", "rename", "restart", "resume"]);
         assert_eq!(completions("client Ada increment color "), ["retry", "times"]);
         assert_eq!(completions("wait until client B"), ["Bob"]);

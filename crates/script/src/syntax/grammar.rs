@@ -126,8 +126,8 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "as CLIENT REQUEST",
-        "sends a request such as `set` or `get` as another client; clients are named c1 to c100, \
-         and each has its own session",
+        "sends a request such as `set` or `get` as a client that you've added with `client`, or as \
+         one of c1 to c100, which have no cards; each client has its own session",
         "as c2 set color blue",
         requests::from_named_client,
     ),

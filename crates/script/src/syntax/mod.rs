@@ -13,10 +13,10 @@ pub(crate) mod question;
 use std::fmt;
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::store::{Key, Value};
+use kvorum_raft::store::{ClientId, Key, Value};
 use kvorum_raft::{Index, NodeId, SimulationVersion, Term};
 use kvorum_sim::check::{Metric, Property};
-use kvorum_sim::cluster::{Action, ActorName, ClusterConfig};
+use kvorum_sim::cluster::{Action, ActorAction, ActorName, ClusterConfig, Operation};
 
 use self::aliases::UnresolvedCommand;
 use self::parse::parse_script;
@@ -59,6 +59,27 @@ impl Command {
         match self {
             Self::Logs(commands) => commands,
             command => vec![command],
+        }
+    }
+}
+
+/// Who sends a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Sender {
+    /// One of the user's own clients, or a numbered one such as `c2`.
+    Client(ClientId),
+    /// A client with a card.
+    Actor(ActorName),
+}
+
+impl Sender {
+    /// The action that sends `operation` to `via`, or to a node of the client's choice.
+    pub fn request(self, operation: Operation, via: Option<NodeId>) -> Action {
+        match self {
+            Self::Client(client) => Action::Request { client, operation, via },
+            Self::Actor(name) => {
+                Action::Actor { name, action: ActorAction::Send { operation, via } }
+            }
         }
     }
 }
@@ -201,7 +222,7 @@ pub enum ActorCondition {
     Saved,
     /// Its condition has failed, so it will read again.
     Conflict,
-    /// It holds its lock.
+    /// It holds its lock, or a key that it has written with a `ttl`.
     Holding,
     /// Its lock is taken.
     Waiting,

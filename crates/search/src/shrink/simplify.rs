@@ -110,6 +110,9 @@ pub(super) fn without_node(action: &Action, removed: NodeId) -> Option<Action> {
             }
             *via = via.as_ref().and_then(renumber);
         }
+        Action::Actor { action: ActorAction::Send { via, .. }, .. } => {
+            *via = via.as_ref().and_then(renumber);
+        }
         // These control particular messages, but a smaller cluster sends different ones.
         Action::Message { .. } | Action::Hold(_) => return None,
         Action::Program { nodes, .. } if !nodes.is_empty() => {

@@ -213,7 +213,7 @@ impl Run {
             self.store.observe_clock(*rate);
         }
         // Anything other than a client request may be a fault, so allow time to recover from it.
-        if !matches!(action, Action::Request { .. }) {
+        if action.operation().is_none() {
             self.liveness.restart_timeouts(&self.cluster);
             self.program_catch_up.restart_timeouts();
         }

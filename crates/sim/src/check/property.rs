@@ -50,7 +50,7 @@ pub enum Property {
     Program,
     /// A transaction makes all of its changes or none.
     AtomicTransactions,
-    /// A write gives its keys its own log index as their revision, and nothing else changes one.
+    /// A write gives its keys a revision that's higher than any before, and nothing else changes one.
     RisingRevisions,
     /// No key expires before its lifetime is over.
     FullLifetimes,
@@ -209,7 +209,7 @@ impl Property {
                 "A transaction makes all of its changes if its conditions hold, and otherwise none."
             }
             Self::RisingRevisions => {
-                "A key's revision is the index of the entry that last wrote it, so it only rises."
+                "A key's revision identifies the write that last changed it, and it only rises."
             }
             Self::FullLifetimes => {
                 "A key lasts for its whole lifetime after its latest write or renewal, as measured \

@@ -39,7 +39,8 @@ pub use actions::warning::{timing_warning, warning_after};
 use actors::Actors;
 pub use actors::{
     ACTOR_STEP, Account, Actor, ActorAction, ActorError, ActorEvent, ActorFact, ActorName,
-    ActorRequest, Anomaly, Belief, LockedWrite, MAX_ACTORS, Reading, Response, Routine, Transfer,
+    ActorRequest, Anomaly, BadActorName, Belief, LockedWrite, MAX_ACTORS, Reading, Response,
+    Routine, Transfer,
 };
 use changed_keys::ChangedKeys;
 pub use checkpoint::{Checkpoint, InheritedData};
@@ -606,6 +607,7 @@ impl Cluster {
         operation: Operation,
         via: Option<NodeId>,
     ) -> RequestId {
+        let actor_name = if client.is_actor() { self.name_unless_in_routine(client) } else { None };
         if operation.needs_revisions() {
             self.has_revisions = true;
         }
@@ -617,8 +619,15 @@ impl Cluster {
             self.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
         }
 
-        let trace =
-            RequestTrace { id, client, operation, hops: Vec::new(), answer: None, revision: None };
+        let trace = RequestTrace {
+            id,
+            client,
+            actor_name,
+            operation,
+            hops: Vec::new(),
+            answer: None,
+            revision: None,
+        };
         self.clients.begin(
             trace,
             call,
@@ -662,6 +671,7 @@ impl Cluster {
             self.env.report(FactKind::Answered {
                 id,
                 client,
+                actor_name: trace.actor_name.clone(),
                 operation: trace.operation.clone(),
                 answer: answer.clone(),
             });

@@ -165,7 +165,13 @@ impl Requests {
         trace.hops.push((event_facts.now, hop));
 
         let operation = trace.operation.clone();
-        event_facts.add(FactKind::Request { id: trace.id, client: trace.client, operation, hop });
+        event_facts.add(FactKind::Request {
+            id: trace.id,
+            client: trace.client,
+            actor_name: None,
+            operation,
+            hop,
+        });
     }
 
     /// Reports a request's result, and keeps its path among the recently finished requests.
@@ -180,6 +186,7 @@ impl Requests {
         event_facts.add(FactKind::Answered {
             id: trace.id,
             client: trace.client,
+            actor_name: None,
             operation,
             answer,
         });

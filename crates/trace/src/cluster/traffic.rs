@@ -134,8 +134,15 @@ impl Cluster {
             }
         }
 
-        let trace =
-            RequestTrace { revision: None, id, client, operation, hops: Vec::new(), answer: None };
+        let trace = RequestTrace {
+            revision: None,
+            id,
+            client,
+            actor_name: None,
+            operation,
+            hops: Vec::new(),
+            answer: None,
+        };
         let request = Request::new(trace, to, self.events_applied);
         self.stop_checking_keys_of(&request);
         self.requests.add(request);

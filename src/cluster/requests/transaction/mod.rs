@@ -4,7 +4,7 @@ pub(super) mod rows;
 
 use kvorum_playground::Input;
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::cluster::{Action, Operation};
+use kvorum_sim::cluster::Operation;
 use web_sys::InputEvent;
 use yew::{Callback, Html, UseStateHandle, html};
 
@@ -84,7 +84,7 @@ fn send_callback(session: &Session, draft: &UseStateHandle<Draft>) -> Callback<(
         let message = match to_txn(&draft.rows) {
             Ok(txn) => {
                 let operation = Operation::Write(txn.into());
-                let request = Action::Request { client: draft.client, operation, via: draft.via };
+                let request = draft.client.clone().request(operation, draft.via);
                 session.apply(Input::Act(request)).err()
             }
             Err(RowsError { place, message }) => {

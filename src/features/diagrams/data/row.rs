@@ -23,6 +23,9 @@ use crate::ui::widgets::events::{callback, field_value, set_state};
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::value::store_value;
 
+/// A longer revision, such as one in a restored store, needs a wider column.
+const MAX_SHORT_DIGITS: usize = 9;
+
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) session: Session,
@@ -111,9 +114,11 @@ fn value_cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
 /// Shows the key's revision and lifetime on the node that has applied the most entries.
 fn revision_cell(row: &Row) -> Html {
     let lifetime = row.ttl.map(|ttl| format!("expires after {}", ttl.duration()));
+    let digits = row.revision.map(|revision| revision.to_string());
+    let is_long = digits.as_ref().is_some_and(|digits| digits.len() > MAX_SHORT_DIGITS);
     html! {
-        <td class="data-revision" title={lifetime.clone()}>
-            { row.revision.map(|revision| revision.to_string()) }
+        <td class="data-revision" title={lifetime.clone()} data-long={is_long.then_some("")}>
+            { digits }
             if let Some(lifetime) = lifetime {
                 <span class="quiet">{ format!(" {lifetime}") }</span>
             }

@@ -3,6 +3,7 @@
 pub(crate) mod claim;
 
 use kvorum_determinism::text::lists::and_list;
+use kvorum_raft::store::ClientId;
 use kvorum_raft::{NodeId, Position};
 use kvorum_script::Question;
 use kvorum_sim::cluster::RequestId;
@@ -341,6 +342,14 @@ impl Beat {
             self.claims.push(Claim::Pending(id));
         }
         self
+    }
+
+    /// Highlights the card of the request's `client`, if it has one, instead of a shared box.
+    pub(super) fn highlight_sender(&mut self, client: ClientId) {
+        if client.is_actor() && !self.subject.clients.contains(&client) {
+            self.subject.client = false;
+            self.subject.clients.push(client);
+        }
     }
 
     pub(super) fn is_key_moment(&self) -> bool {

@@ -14,8 +14,8 @@ pub(super) fn reason(kind: BeatKind) -> Option<String> {
              right afterward, and the reader won't know until it asks again."
         }
         BeatKind::ClientWrote => {
-            "Each write is one log entry, which every node applies at the same index. That index \
-             becomes the revision of the keys, so a later write can require that they haven't \
+            "Each write is one log entry, which every node applies at the same index. It also \
+             gives its keys a new revision, so a later write can require that they haven't \
              changed."
         }
         BeatKind::LostUpdate => {

@@ -50,7 +50,7 @@ impl Narrator {
     /// Records a request's progress, which the caption for its response will need. Call this for
     /// facts that don't go through [`Self::caption_for`], such as those in manual mode.
     pub(crate) fn record_request(&mut self, fact: &FactKind) {
-        if let FactKind::Request { id, client, operation, hop } = fact {
+        if let FactKind::Request { id, client, operation, hop, .. } = fact {
             self.outcomes.record_hop(*id, *client, operation, *hop);
         }
     }
@@ -66,6 +66,16 @@ impl Narrator {
 
     /// The caption for a line of the event log, or `None` if the line isn't worth one.
     pub(crate) fn caption_for(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
+        let mut beat = self.caption_for_line(cluster, line)?;
+        if let Some(id) = beat.subject.request
+            && let Some(client) = self.outcomes.sender_of(RequestId(id))
+        {
+            beat.highlight_sender(client);
+        }
+        Some(beat)
+    }
+
+    fn caption_for_line(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
         // A line without a fact reports a violation.
         let Some(fact) = line.fact() else {
             return Some(summary::beat_in_context(line, Some(cluster)));
@@ -78,7 +88,7 @@ impl Narrator {
             FactKind::Fault(Fault::Healed) if self.unreplicated_at == Some(line.at()) => None,
             FactKind::Fault(fault) => Some(self.caption_for_fault(cluster, line, fault)),
             FactKind::Started(node) => Some(caption_for_new_node(*node)),
-            FactKind::Request { id, client, operation, hop } => {
+            FactKind::Request { id, client, operation, hop, .. } => {
                 self.record_request(fact);
                 if real_clients.contains(*client) {
                     return None;
@@ -92,11 +102,14 @@ impl Narrator {
                     })
                     .or_else(|| outcomes::caption_for_expiry(operation))
             }
-            FactKind::Answered { client, .. } if !client.is_by_hand() => None,
-            FactKind::Answered { id, client, operation, answer } => {
+            FactKind::Answered { .. } if !fact.is_by_hand() => None,
+            FactKind::Answered { id, client, actor_name, operation, answer } => {
                 let real_name = real_clients.sender_of_request(*client, *id);
                 let is_real = real_name.is_some();
-                let name = real_name.map_or_else(|| client.to_string(), name_in_sentence);
+                let name = match actor_name {
+                    Some(name) => name.to_string(),
+                    None => real_name.map_or_else(|| client.to_string(), name_in_sentence),
+                };
                 let response = Response { id: *id, client: *client, name, operation, answer };
                 if is_real {
                     let Self { real_locks, outcomes, .. } = self;

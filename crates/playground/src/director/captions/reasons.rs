@@ -5,8 +5,8 @@ use std::rc::Rc;
 use kvorum_raft::{NodeId, majority};
 use kvorum_sim::cluster::{Cluster, Machine};
 
-use super::client_reasons;
 use super::extensions::Extension;
+use super::{client_reasons, requests};
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum::{best_reach, current_leader};
 use crate::view::{NodeView, Safety, Subject};
@@ -25,7 +25,12 @@ pub(crate) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
     };
     let node = beat.node.map_or("the leader".to_string(), |node| node.to_string());
 
-    client_reasons::reason(beat.kind)
+    // A request that's stuck because its client is cut off has nothing to do with majorities.
+    let is_cut_off = beat.kind == BeatKind::Stuck
+        && cluster
+            .request_traces()
+            .any(|it| Some(it.id.0) == beat.subject.request && requests::is_cut_off(cluster, it));
+    client_reasons::reason(if is_cut_off { BeatKind::ClientChanged } else { beat.kind })
         .or_else(|| explain_single_node(cluster, beat.kind))
         .or_else(|| explain_extension(cluster, beat.kind, &node, &quorum))
         .or_else(|| explain_lost_write(beat.kind, &node, &quorum))

@@ -29,15 +29,16 @@ pub(crate) fn pair_label(key: &Key, value: &Value) -> String {
 
 /// Formats a request for use in a caption. The client is named unless it's the user's own.
 pub(crate) fn label(request: &RequestTrace) -> String {
-    match request.client {
-        client if client.is_own() => operation_label(&request.operation),
-        client => format!("{} from {client}", operation_label(&request.operation)),
+    let operation = operation_label(&request.operation);
+    if request.client.is_own() {
+        return operation;
     }
+    format!("{operation} from {}", request.client_name())
 }
 
 /// The name of the request's client, capitalized for the start of a sentence.
 pub(crate) fn client_name(request: &RequestTrace) -> String {
-    if request.client.is_own() { "The client".to_string() } else { request.client.to_string() }
+    if request.client.is_own() { "The client".to_string() } else { request.client_name() }
 }
 
 /// Whether any node has this entry in its log, even a node that is down.
@@ -166,10 +167,13 @@ fn reachable_voters(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumC
     Some(voters.half_that_lacks_most())
 }
 
-/// The caption for a request that can't make progress, either because it can't reach a majority or
-/// because the leader needs a write first. Returns `None` if the request isn't stuck.
+/// The caption for a request that can't make progress, because its client is cut off, it can't
+/// reach a majority, or the leader needs a write first. Returns `None` if the request isn't stuck.
 #[inline(never)]
 pub(crate) fn caption_if_stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    if let Some(beat) = caption_if_cut_off(cluster, request) {
+        return Some(beat);
+    }
     let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
         return caption_if_postponed(cluster, request);
     };
@@ -201,6 +205,24 @@ pub(crate) fn caption_if_stuck(cluster: &Cluster, request: &RequestTrace) -> Opt
         format!("{cause}, so {label} {outcome}. {}", quorum::repair_hint(cluster))
     };
     Some(Beat::new(BeatKind::Stuck, None, text).with_request(request.id).with_entry(entry))
+}
+
+/// Whether the request's client can't reach any node.
+pub(crate) fn is_cut_off(cluster: &Cluster, request: &RequestTrace) -> bool {
+    request.client.is_actor()
+        && cluster.machines().all(|it| cluster.network().is_client_cut(request.client, it.id()))
+}
+
+fn caption_if_cut_off(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    if !is_cut_off(cluster, request) {
+        return None;
+    }
+    let text = format!(
+        "{} is cut off from every node, so {} gets no response.",
+        client_name(request),
+        operation_label(&request.operation)
+    );
+    Some(Beat::new(BeatKind::Stuck, None, text).with_request(request.id))
 }
 
 /// Whether an attempt's entry may have been committed without the client hearing about it.
@@ -308,6 +330,9 @@ fn dead_end(
         Status::Paused => return Some("is paused"),
         Status::Down => return Some("is down"),
         Status::Running => {}
+    }
+    if cluster.network().is_client_cut(request.client, target) {
+        return Some("is out of reach");
     }
     if is_undelivered(cluster, request) {
         return Some("never received it");

@@ -1,5 +1,6 @@
 //! Captions that describe the current state of a cluster.
 
+use kvorum_raft::store::ClientId;
 use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, count};
 use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
 
@@ -8,7 +9,7 @@ use super::{clients, extensions, real_clients, requests};
 use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
 use crate::director::queries::quorum;
-use crate::director::queries::requests::is_waiting_watch;
+use crate::director::queries::requests::{is_awaited, is_waiting_watch};
 use crate::history::RealClients;
 
 /// The captions that could describe the cluster right now, and the facts needed to choose one.
@@ -28,6 +29,8 @@ pub(crate) struct Situation {
     pub(crate) lacks_majority: bool,
     /// Whether the leader is busy with a real program's request, and with nobody else's.
     pub(crate) serves_real_client: bool,
+    /// Whether the leader is busy with an expiry that real programs may be waiting for.
+    pub(crate) expires_real_lock: bool,
 }
 
 /// Which processes the viewer has yet to see. The first time, each is explained step by step.
@@ -63,7 +66,7 @@ impl Situation {
         let mut active_request = None;
         for request in narrated_requests(cluster, real_clients) {
             if !is_playing && let Some(beat) = requests::caption_while_paused(cluster, request) {
-                return Self { progress: Some(beat), ..Self::default() };
+                return Self { progress: Some(beat), ..Self::default() }.with_senders(cluster);
             }
             match requests::caption_if_stuck(cluster, request) {
                 Some(beat) => stuck = Some(beat),
@@ -77,7 +80,18 @@ impl Situation {
             }
             None => Self::without_leader(cluster, active_request, first_time, election),
         };
-        Self { stuck, ..situation }
+        Self { stuck, ..situation }.with_senders(cluster)
+    }
+
+    /// Highlights the cards of the clients whose requests the captions are about.
+    fn with_senders(mut self, cluster: &Cluster) -> Self {
+        for beat in [&mut self.progress, &mut self.stuck, &mut self.idle].into_iter().flatten() {
+            let id = beat.subject.request;
+            if let Some(request) = cluster.request_traces().find(|it| Some(it.id.0) == id) {
+                beat.highlight_sender(request.client);
+            }
+        }
+        self
     }
 
     /// Describes a cluster whose leader can reach a majority. The caption follows the `request` if
@@ -99,6 +113,8 @@ impl Situation {
             idle: Some(caption_for_idle(cluster, real_clients, leader)),
             serves_real_client: has_manual_request(cluster)
                 && narrated_requests(cluster, real_clients).next().is_none(),
+            expires_real_lock: !real_clients.shown.is_empty()
+                && cluster.request_traces().any(|request| request.client == ClientId::TIMER),
             is_leader_unheard: is_first_message_in_flight(cluster, leader),
             leader_awaits_write: leader.awaits_write(),
             ..Self::default()
@@ -136,9 +152,9 @@ impl Situation {
 
 /// The pending requests that a person made, oldest first. They can come from the user, an HTTP
 /// client, or a student in a class, but not from a background workload. A watch that's waiting
-/// doesn't count, because nothing is holding it up.
+/// doesn't count, because nothing is holding it up, and neither does a paused client's request.
 pub(crate) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &RequestTrace> {
-    cluster.request_traces().filter(|it| it.client.is_by_hand() && !is_waiting_watch(it))
+    cluster.request_traces().filter(|it| is_awaited(cluster, it) && !is_waiting_watch(it))
 }
 
 /// The manual requests whose progress gets captions. A real program's card shows its own.
@@ -234,7 +250,7 @@ fn caption_for_idle(cluster: &Cluster, real_clients: RealClients<'_>, leader: &N
         return beat;
     }
     if let Some(watch) =
-        cluster.request_traces().filter(|it| it.client.is_by_hand() && is_waiting_watch(it)).last()
+        cluster.request_traces().filter(|it| is_awaited(cluster, it) && is_waiting_watch(it)).last()
     {
         return requests::caption_for_waiting_watch(watch);
     }

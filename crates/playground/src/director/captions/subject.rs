@@ -40,7 +40,10 @@ pub(crate) fn of_fact(fact: &FactKind) -> Subject {
         | FactKind::Answered { id, client, operation, .. } => {
             // The clients of a background workload have no box in the picture.
             subject.client = client.is_by_hand();
-            subject.request = subject.client.then_some(id.0);
+            if fact.is_by_hand() {
+                subject.request = Some(id.0);
+                subject.clients.extend(client.is_actor().then_some(*client));
+            }
             if let FactKind::Request { hop, .. } = fact {
                 subject.add_hop(*hop);
             }

@@ -2,7 +2,9 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::{AppendResult, Message, Node, NodeId, Role};
-use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Machine, Reply, RequestTrace, Status};
+use kvorum_sim::cluster::{
+    Body, Cluster, Endpoint, Flight, Machine, Reply, RequestId, RequestTrace, Status,
+};
 
 use crate::director::captions::requests;
 use crate::director::captions::situation::{
@@ -96,8 +98,11 @@ struct Focus<'a> {
 impl<'a> Focus<'a> {
     fn of(cluster: &'a Cluster, is_first_write: bool) -> Self {
         let has_leader = quorum::working_leader(cluster).is_some();
-        let can_succeed =
-            |request: &&RequestTrace| has_leader && requests::shortfall(cluster, request).is_none();
+        let can_succeed = |request: &&RequestTrace| {
+            has_leader
+                && requests::shortfall(cluster, request).is_none()
+                && !requests::is_cut_off(cluster, request)
+        };
         let request = manual_requests(cluster).filter(can_succeed).last();
 
         let replication_time = match request {
@@ -117,10 +122,11 @@ impl<'a> Focus<'a> {
         match &flight.body {
             // A watch asks again from time to time, and a failing request keeps being retried.
             Body::Request(sent) if sent.client.is_actor() => {
-                (sent.attempt == 1).then_some(CARD_FLIGHT)
+                (sent.attempt == 1 || is_followed(sent.id)).then_some(CARD_FLIGHT)
             }
             Body::Answer(answer) if matches!(flight.to, Endpoint::Client(to) if to.is_actor()) => {
-                matches!(answer.reply, Reply::Done(..)).then_some(CARD_FLIGHT)
+                let is_final = matches!(answer.reply, Reply::Done(..));
+                (is_final || is_followed(answer.id)).then_some(CARD_FLIGHT)
             }
             Body::Request(sent) => {
                 // Always show a manual request setting out, even if it can't succeed.
@@ -166,9 +172,8 @@ fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> boo
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
         Body::Program(_) => return is_interesting_program_message(flight, cluster, has_workload),
-        Body::Request(_) | Body::Answer(_) => {
-            return [flight.from, flight.to].iter().any(is_manual_client);
-        }
+        Body::Request(request) => return is_manual_message(flight, cluster, request.id),
+        Body::Answer(response) => return is_manual_message(flight, cluster, response.id),
     };
 
     match &envelope.message {
@@ -196,6 +201,13 @@ fn is_interesting_program_message(flight: &Flight, cluster: &Cluster, has_worklo
         }
         _ => !has_workload,
     }
+}
+
+/// Whether a message belongs to a request that a person made. A client with a card sends other
+/// requests too, so its ID doesn't tell.
+fn is_manual_message(flight: &Flight, cluster: &Cluster, request: RequestId) -> bool {
+    [flight.from, flight.to].iter().any(is_manual_client)
+        || cluster.request_traces().any(|it| it.id == request && it.is_by_hand())
 }
 
 /// Whether this is a client that a person controls, rather than a node or part of a workload.

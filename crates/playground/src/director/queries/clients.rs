@@ -92,8 +92,11 @@ pub(crate) fn half_transfer(actor: &Actor) -> Option<(Index, &Transfer)> {
 #[inline(never)]
 pub(crate) fn is_any_client_busy(cluster: &Cluster) -> bool {
     cluster.actors().iter().any(|actor| {
+        // A client that took its lock by hand is waiting for the viewer's next order.
+        let has_forgotten_lock =
+            actor.routine.is_none() && !matches!(actor.belief, Belief::Holds { .. });
         let is_abandoning_lock = held_locks(cluster, actor).next().is_some()
-            && (actor.status != Status::Running || actor.routine.is_none());
+            && (actor.status != Status::Running || has_forgotten_lock);
         let is_steady = match (&actor.routine, &actor.belief) {
             (None, _) | (Some(Routine::Watch { .. }), Belief::Sees(_)) => true,
             (_, Belief::Holds { .. }) => {

@@ -1,7 +1,7 @@
 //! Finds how far a request has gotten, and checks whether a node has its entry.
 
 use kvorum_raft::{Log, Node, NodeId, Position};
-use kvorum_sim::cluster::{Hop, Machine, Operation, RequestTrace};
+use kvorum_sim::cluster::{Cluster, Hop, Machine, Operation, RequestTrace, Status};
 
 /// The request's hops, newest first, except for redirects from nodes that the client has stopped
 /// waiting for. An old leader sends those when it steps down, and the client ignores them.
@@ -18,6 +18,14 @@ pub(crate) fn hops_newest_first(request: &RequestTrace) -> impl Iterator<Item = 
 
 pub(crate) fn last_hop(request: &RequestTrace) -> Option<Hop> {
     hops_newest_first(request).next()
+}
+
+/// Whether someone asked for this request, and its client isn't too frozen to act on the response.
+pub(crate) fn is_awaited(cluster: &Cluster, request: &RequestTrace) -> bool {
+    if request.actor_name.is_none() {
+        return request.is_by_hand();
+    }
+    cluster.actor(request.client).is_some_and(|actor| actor.status == Status::Running)
 }
 
 /// Whether this is a watch that has reached a leader and is waiting for its key to change. Unlike
@@ -71,6 +79,7 @@ mod tests {
             id: RequestId(1),
             revision: None,
             client: ClientId::ONCE,
+            actor_name: None,
             operation: Operation::Read {
                 key: Key::new("city").unwrap(),
                 consistency: Consistency::Linearizable,

@@ -46,7 +46,16 @@ impl Facts {
     fn answered(&mut self, at: u64, answer: Answer) {
         let key = Key::new("color").unwrap();
         let operation = Operation::Read { key, consistency: Default::default() };
-        self.add(at, FactKind::Answered { id: RequestId(1), client: YOU, operation, answer });
+        self.add(
+            at,
+            FactKind::Answered {
+                id: RequestId(1),
+                client: YOU,
+                actor_name: None,
+                operation,
+                answer,
+            },
+        );
     }
 
     fn proposed(&mut self, at: u64, leader: NodeId, index: u64) {

@@ -205,7 +205,7 @@ fn mark_kind(fact: &FactKind) -> Option<MarkKind> {
         }
         FactKind::Server(_, Note::Committed { .. })
         | FactKind::Shifted(_, RaftChange::Committed { leads: true, .. }) => Some(MarkKind::Commit),
-        FactKind::Answered { client, .. } if client.is_by_hand() => Some(MarkKind::Answer),
+        FactKind::Answered { .. } if fact.is_by_hand() => Some(MarkKind::Answer),
         FactKind::Actor(fact) => clients::mark_kind(fact),
         FactKind::Failed(..) => Some(MarkKind::Fault),
         FactKind::Fault(fault) => Some(fault_mark_kind(fault)),

@@ -72,6 +72,8 @@ pub enum OperationStatus {
 pub struct Bar {
     pub id: u64,
     pub client: MessageEnd,
+    /// The client's name, if it has a card.
+    pub name_on_card: Option<String>,
     /// The operation in script syntax, such as `set color blue`.
     pub operation: String,
     /// The operation as the screen quotes it.
@@ -369,6 +371,7 @@ impl Bar {
         Self {
             id: id.0,
             client: client.into(),
+            name_on_card: None,
             operation: operation.to_string(),
             quoted: format!("{operation:#}"),
             label,

@@ -260,10 +260,11 @@ impl CausalReplay {
                 sender.program.message_causes(to.node()?, &message)
             }
             Body::Request(request) => {
+                let actor_name = self.run.cluster().actor_name(request.client).cloned();
                 let sending = self.requests.trace_attempt(
                     event,
                     request.id,
-                    request.client,
+                    (request.client, actor_name),
                     request.attempt,
                     to.node()?,
                 );

@@ -8,7 +8,8 @@ use kvorum_raft::store::{ClientId, Seq, SessionId};
 use kvorum_raft::{NodeId, Term};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{
-    Answer, CallEvent, ClientAnswer, Endpoint, FactKind, Hop, Operation, Reply, RequestId,
+    ActorName, Answer, CallEvent, ClientAnswer, Endpoint, FactKind, Hop, Operation, Reply,
+    RequestId,
 };
 
 use super::event::{ReplayEvent, Trigger};
@@ -78,7 +79,7 @@ impl RequestCauses {
         &mut self,
         event: &ReplayEvent,
         id: RequestId,
-        client: ClientId,
+        (client, actor_name): (ClientId, Option<ActorName>),
         attempt_number: u32,
         to: NodeId,
     ) -> Option<CauseRef> {
@@ -86,6 +87,7 @@ impl RequestCauses {
         let fact = FactKind::Request {
             id,
             client,
+            actor_name,
             operation: pending.operation.clone(),
             hop: Hop::Sent { to, attempt: attempt_number },
         };

@@ -156,10 +156,8 @@ fn key_stable_since(
     let current_state = state_in(cluster)?;
 
     let mut past_actions = history.recording.actions.iter().take(until.done);
-    let last_manual_write = past_actions.rposition(|timed| match &timed.action {
-        Action::Request { operation, .. } => is_write_to(operation, key),
-        _ => false,
-    });
+    let last_manual_write = past_actions
+        .rposition(|timed| timed.action.operation().is_some_and(|it| is_write_to(it, key)));
     // Installing a snapshot gives every key a new cause.
     let is_install = |change| change == NodeChange::InstalledSnapshot;
     let last_install = history.event_index.changes.last(id, until, is_install)?;

@@ -9,23 +9,34 @@ use kvorum_sim::cluster::{
 };
 
 use crate::director::held_locks;
-use crate::view::labels::{Failure, key_label, operation_label, value_label};
+use crate::history::stale_reads::StaleReads;
+use crate::projection::request_trace::brief_result;
+use crate::view::labels::{Failure, key_label, operation_label, revision_label, value_label};
 use crate::view::{
     ActivityView, BeliefView, ClientView, HeldKey, MessageContent, Tone, brief_answer, reply_label,
 };
 
 #[inline(never)]
-pub(crate) fn client_views(cluster: &Cluster) -> Vec<ClientView> {
-    cluster.actors().iter().map(|actor| client_view(cluster, actor)).collect()
+pub(crate) fn client_views(cluster: &Cluster, stale_reads: &StaleReads) -> Vec<ClientView> {
+    cluster.actors().iter().map(|actor| client_view(cluster, actor, stale_reads)).collect()
 }
 
-fn client_view(cluster: &Cluster, actor: &Actor) -> ClientView {
+fn client_view(cluster: &Cluster, actor: &Actor, stale_reads: &StaleReads) -> ClientView {
     let request = cluster.actor_requests(actor.id).next();
+    let activity = match actor.routine {
+        None if request.is_some() || actor.last_request.is_some() => {
+            single_request_view(cluster, actor, stale_reads)
+        }
+        _ => activity_view(actor, request.as_ref()),
+    };
     let watched: Vec<String> = cluster
         .actor_requests(actor.id)
         .filter(|request| request.is_parked)
         .filter_map(|request| request.trace.operation.key().map(key_label))
         .collect();
+
+    // A routine can't start while the client is waiting for the response to a single request.
+    let can_take_orders = actor.routine.is_some() || request.is_none();
 
     let nodes = cluster.machines().map(Machine::id);
     let to_held_key =
@@ -40,12 +51,12 @@ fn client_view(cluster: &Cluster, actor: &Actor) -> ClientView {
             .collect(),
         routine: actor.routine.as_ref().map(describe_routine),
         belief: belief_view(cluster, actor),
-        activity: activity_view(actor, request.as_ref()),
+        activity,
         holds: held_locks(cluster, actor).map(to_held_key).collect(),
         node: request.map(|request| request.target),
         watching: (!watched.is_empty()).then(|| watched.join(", ")),
-        buttons: buttons::next_steps(actor),
-        menu: buttons::routines(actor),
+        buttons: if can_take_orders { buttons::next_steps(actor) } else { Vec::new() },
+        menu: if can_take_orders { buttons::routines(actor) } else { Vec::new() },
     }
 }
 
@@ -78,13 +89,15 @@ fn belief_view(cluster: &Cluster, actor: &Actor) -> Option<BeliefView> {
         }
         Belief::Conflict { key } => ("", format!("{} has changed", key_label(key))),
         Belief::Holds { lock, token } => {
-            (THINKS, format!("I hold {} (#{token})", lock_label(lock)))
+            (THINKS, format!("I hold {} ({})", lock_label(lock), revision_label(*token)))
         }
         Belief::HeldBy { lock, holder, .. } => {
             (THINKS, format!("{} holds {}", value_label(holder), lock_label(lock)))
         }
         Belief::Free { lock } => (THINKS, format!("{} is free", lock_label(lock))),
-        Belief::LostLock { lock, token } => ("", format!("Lost {} (#{token})", lock_label(lock))),
+        Belief::LostLock { lock, token } => {
+            ("", format!("Lost {} ({})", lock_label(lock), revision_label(*token)))
+        }
         Belief::Released { lock } => ("", format!("Released {}", lock_label(lock))),
         Belief::Sees(readings) => {
             ("Sees: ", readings.iter().map(reading_label).collect::<Vec<_>>().join(", "))
@@ -115,6 +128,37 @@ fn reading_label(Reading { key, value, .. }: &Reading) -> String {
     }
 }
 
+/// The newest of the requests that a client was told to send, or else the latest response. A watch
+/// can wait for minutes, so it gives way to any response that comes in the meantime.
+fn single_request_view(
+    cluster: &Cluster,
+    actor: &Actor,
+    stale_reads: &StaleReads,
+) -> Option<ActivityView> {
+    let is_shown = |it: &ActorRequest<'_>| !it.is_parked || actor.last_response.is_none();
+    if let Some(request) = cluster.actor_requests(actor.id).filter(is_shown).last() {
+        let state = match actor.status {
+            Status::Paused => "sent".to_string(),
+            _ if request.is_parked => "waiting for a change".to_string(),
+            _ => format!("waiting for {}", request.target),
+        };
+        let request = operation_label(&request.trace.operation);
+        return Some(ActivityView { request, state, tone: Tone::Waiting });
+    }
+
+    let response = actor.last_response.as_ref()?;
+    let view = response_view(response);
+    if stale_reads.contains(actor.last_request?.0) {
+        let state = format!("{} (stale)", view.state);
+        return Some(ActivityView { state, tone: Tone::Failure, ..view });
+    }
+    // The client's next write may need the revision for its condition.
+    Some(match (&response.answer, response.revision) {
+        (Answer::Value(Some(_)), Some(revision)) => with_revision(view, revision),
+        _ => view,
+    })
+}
+
 fn activity_view(actor: &Actor, request: Option<&ActorRequest<'_>>) -> Option<ActivityView> {
     let waiting = |request, state: &str| {
         Some(ActivityView { request, state: state.to_string(), tone: Tone::Waiting })
@@ -142,11 +186,15 @@ fn activity_view(actor: &Actor, request: Option<&ActorRequest<'_>>) -> Option<Ac
         (_, None) => {
             let view = response_view(actor.last_response.as_ref()?);
             Some(match revision_for_condition(actor) {
-                Some(seen) => ActivityView { state: format!("{} (#{seen})", view.state), ..view },
+                Some(seen) => with_revision(view, seen),
                 None => view,
             })
         }
     }
+}
+
+fn with_revision(view: ActivityView, revision: Revision) -> ActivityView {
+    ActivityView { state: format!("{} ({})", view.state, revision_label(revision)), ..view }
 }
 
 /// The revision that a client has just read, if its next write will require it.
@@ -165,7 +213,7 @@ fn revision_for_condition(actor: &Actor) -> Option<Revision> {
 fn response_view(Response { operation, answer, .. }: &Response) -> ActivityView {
     let (state, tone) = match failure_of(operation, answer) {
         Some(failure) => (failure.label(), Tone::Failure),
-        None if answer.has_come() => (brief_answer(answer), Tone::Success),
+        None if answer.has_come() => (brief_result(operation, answer), Tone::Success),
         None => (brief_answer(answer), Tone::Failure),
     };
     ActivityView { request: operation_label(operation), state, tone }

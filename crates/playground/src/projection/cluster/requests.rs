@@ -19,7 +19,7 @@ fn latest_requests(
     is_needed: fn(&RequestTrace) -> bool,
 ) -> Vec<&RequestTrace> {
     let cluster = playback.run.cluster();
-    let pending = cluster.request_traces().filter(|request| request.client.is_by_hand());
+    let pending = cluster.request_traces().filter(|request| request.is_by_hand());
     let mut requests: Vec<&RequestTrace> = pending.chain(&playback.finished_requests).collect();
     tiny_sort::stable::sort_by_key(&mut requests, |request| newest_first(request));
 
@@ -42,9 +42,10 @@ pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
         breaks_linearizability: culprit == Some(request.id),
         ..request_facts(request, &playback.operation_history.stale_reads)
     };
-    // The boxes count every request that's pending.
+    // The boxes count every request that's pending, apart from those that a card shows.
     latest_requests(playback, |request| request.answer.is_none())
         .into_iter()
+        .filter(|request| !request.client.is_actor())
         .map(describe)
         .collect()
 }
@@ -62,7 +63,10 @@ pub(super) fn trace_views(
         if cluster.has_programs() { None } else { Some(&count_in_cluster) };
 
     let trace_view = |request: &RequestTrace| {
-        let name = real_clients.sender_of_request(request.client, request.id);
+        let name = match &request.actor_name {
+            Some(name) => Some(name.to_string()),
+            None => real_clients.sender_of_request(request.client, request.id),
+        };
         let mut view = named_request_trace(request, name, cluster.now(), replica_counter);
         mark_if_stale(&mut view, &playback.operation_history.stale_reads);
         view

@@ -104,7 +104,7 @@ impl Playground {
 
         // Let the manually sent requests finish.
         self.simulate_until(CLIENT_TIMEOUT, |cluster| {
-            cluster.request_traces().all(|request| !request.client.is_by_hand())
+            cluster.request_traces().all(|request| !request.is_by_hand())
         });
 
         // A checkpoint would forget a leadership transfer, and then nothing would resume a

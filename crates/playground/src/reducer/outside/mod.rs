@@ -100,6 +100,11 @@ impl OutsideRequests {
         }
     }
 
+    /// Whether anyone has asked for a client of their own, as a program with a card does.
+    pub(crate) fn has_regular_callers(&self) -> bool {
+        !self.reserved_clients.is_empty()
+    }
+
     pub(crate) fn has_pending(&self) -> bool {
         !self.pending.is_empty() || !self.expiries.is_empty()
     }

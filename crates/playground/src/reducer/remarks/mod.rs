@@ -60,6 +60,9 @@ impl Remarks {
             Some(Action::Request { client, .. }) if !client.is_own() => {
                 format!("The last request from {client}")
             }
+            Some(Action::Actor { name, action: ActorAction::Send { .. } }) => {
+                format!("The last request from {name}")
+            }
             // A run doesn't record who added or removed a node.
             Some(Action::Add(_) | Action::Remove(_)) => "The last step".to_string(),
             _ => "Your last step".to_string(),
@@ -116,7 +119,10 @@ fn describe_action(action: &Action) -> Option<String> {
         Action::Heal => return Some("healing the network".into()),
         Action::Rule { on: true, .. } => return Some("turning a rule on".into()),
         Action::Rule { on: false, .. } => return Some("turning a rule off".into()),
-        Action::Request { operation, .. } => return describe_request(operation),
+        Action::Request { operation, .. }
+        | Action::Actor { action: ActorAction::Send { operation, .. }, .. } => {
+            return describe_request(operation);
+        }
         Action::Actor { name, action } => return Some(describe_client_action(name, action)),
         _ => return None,
     };
@@ -141,6 +147,7 @@ fn describe_client_action(name: &ActorName, action: &ActorAction) -> String {
         ActorAction::Stop => "stopping",
         ActorAction::Write(_) => "requesting a write from",
         ActorAction::Unlock => "requesting an unlock from",
+        ActorAction::Send { .. } => "sending a request as",
     };
     format!("{verb} {name}")
 }

@@ -16,7 +16,7 @@ use super::words::{
 };
 use crate::http::{Curl, CurlAnswer, Route, parse_url};
 use crate::numbers::read_duration;
-use crate::syntax::Command;
+use crate::syntax::{Command, Sender};
 
 pub(crate) struct ParsedRequest {
     operation: Operation,
@@ -44,31 +44,31 @@ pub(crate) const WITHOUT_ONCE: &str =
 
 /// Parses a request from the user's own client.
 pub(crate) fn from_user(parser: RequestParser, input: Input<'_, '_>) -> ModalResult<Command> {
-    request(ClientId::YOU, parser, input)
+    request(Sender::Client(ClientId::YOU), parser, input)
 }
 
 /// Parses `as CLIENT REQUEST`.
 pub(crate) fn from_named_client(input: Input<'_, '_>) -> ModalResult<Command> {
-    let client = client(input)?;
+    let sender = client(input)?;
     let parser = choice(input, "a request such as `set` or `get`", KEY_REQUESTS)?;
-    request(client, parser, input)
+    request(sender, parser, input)
 }
 
-/// Parses a request from `client`, including any `once` or `&` at its end.
-fn request(client: ClientId, parser: RequestParser, input: Input<'_, '_>) -> ModalResult<Command> {
+/// Parses a request from `sender`, including any `once` or `&` at its end.
+fn request(sender: Sender, parser: RequestParser, input: Input<'_, '_>) -> ModalResult<Command> {
     let ParsedRequest { operation, via } = parser(input)?;
 
     let before_once = input.checkpoint();
     let is_once = matches!(operation, Operation::Write(_)) && skip_keyword(input, "once");
-    if is_once && client != ClientId::YOU {
+    if is_once && sender != Sender::Client(ClientId::YOU) {
         input.reset(&before_once);
         skip_space(input);
         return Err(expected(input, WITHOUT_ONCE));
     }
 
     // A separate client, which never retries, sends the writes that have `once`.
-    let client = if is_once { ClientId::ONCE } else { client };
-    Ok(maybe_in_background(input, Action::Request { client, operation, via }))
+    let sender = if is_once { Sender::Client(ClientId::ONCE) } else { sender };
+    Ok(maybe_in_background(input, sender.request(operation, via)))
 }
 
 pub(crate) fn set(input: Input<'_, '_>) -> ModalResult<ParsedRequest> {

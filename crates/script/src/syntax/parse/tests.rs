@@ -234,9 +234,24 @@ const INVALID_LINES: &[(&str, Expect)] = &[
              `lies` or `ok`, found `empty`"
         ],
     ),
-    ("as c0 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `c0`"]),
-    ("as c101 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `c101`"]),
-    ("as n2 get k", expect!["line 1, column 4: expected a client from c1 to c100, found `n2`"]),
+    (
+        "as c0 get k",
+        expect![
+            "line 1, column 4: expected a client's name, such as Ada, or a client from c1 to c100, found `c0`"
+        ],
+    ),
+    (
+        "as c101 get k",
+        expect![
+            "line 1, column 4: expected a client's name, such as Ada, or a client from c1 to c100, found `c101`"
+        ],
+    ),
+    (
+        "as n2 get k",
+        expect![
+            "line 1, column 4: expected a client's name, such as Ada, or a client from c1 to c100, found `n2`"
+        ],
+    ),
     (
         "as c2 set a 1 once",
         expect![

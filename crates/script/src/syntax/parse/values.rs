@@ -8,12 +8,13 @@ use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Key, Value};
 use kvorum_raft::{Index, NodeId, Term};
-use kvorum_sim::cluster::{Offset, Rate};
+use kvorum_sim::cluster::{ActorName, Offset, Rate};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
 use super::words::{Input, at_end, expected, next_is_any_of, quantity, word};
 use crate::numbers::{MAX_DURATION_MICROS, read_decimal, read_duration, read_micros};
+use crate::syntax::Sender;
 use crate::syntax::aliases::leader_alias;
 
 /// The keywords that end a list of nodes.
@@ -55,8 +56,14 @@ pub(crate) fn read_node(text: &str) -> Option<NodeId> {
     read_numbered_name(text, 'n').map(NodeId)
 }
 
-pub(crate) fn client(input: Input<'_, '_>) -> ModalResult<ClientId> {
-    word(input, "a client from c1 to c100", |text| ClientId::named(read_numbered_name(text, 'c')?))
+pub(crate) fn client(input: Input<'_, '_>) -> ModalResult<Sender> {
+    word(input, "a client's name, such as Ada, or a client from c1 to c100", |text| {
+        let name = ActorName::new(text).ok()?;
+        if !name.is_numbered() {
+            return Some(Sender::Actor(name));
+        }
+        ClientId::named(read_numbered_name(text, 'c')?).map(Sender::Client)
+    })
 }
 
 /// Returns the number in a name such as `n1` or `c2`.

@@ -1,7 +1,7 @@
 //! The few words with which a card describes a program's request and its response.
 
 use kvorum_determinism::text::shortened;
-use kvorum_playground::view::labels::operation_label;
+use kvorum_playground::view::labels::{self, operation_label};
 use kvorum_raft::store::Revision;
 use kvorum_script::{Listing, RequestState, Route, WatchTarget};
 
@@ -71,6 +71,6 @@ fn revision_label(revision: Revision) -> String {
     if revision == Revision::MISSING {
         "not found".to_string()
     } else {
-        format!("it's #{revision}")
+        format!("it's {}", labels::revision_label(revision))
     }
 }

@@ -130,7 +130,7 @@ pub struct ClockChange {
 }
 
 /// Why an action was rejected. A rejected action leaves the cluster unchanged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ActionError {
     /// The node doesn't exist.
@@ -187,7 +187,10 @@ pub enum ActionError {
     MixedTooLate,
     /// No engine is available to run the program.
     NoEngine,
-    Actor(ActorError),
+    /// A program can't be started while there are actors.
+    HasActors,
+    /// The actor with this name can't do that.
+    Actor(ActorName, ActorError),
 }
 
 impl Action {
@@ -215,8 +218,22 @@ impl Action {
         Rules::BEYOND_PAPER.map(|rule| Self::Rule { rule, on: !is_paper }).into()
     }
 
-    /// Returns the client that sends a request as part of this action, if any. Membership changes
-    /// are sent by the user's own client.
+    /// Returns the operation if this action is a request, whether or not its client has a name.
+    pub fn operation(&self) -> Option<&Operation> {
+        match self {
+            Self::Request { operation, .. }
+            | Self::Actor { action: ActorAction::Send { operation, .. }, .. } => Some(operation),
+            _ => None,
+        }
+    }
+
+    /// Returns whether this action starts a request, so that a script can wait for the response.
+    pub fn sends_request(&self) -> bool {
+        self.asker().is_some() || self.operation().is_some()
+    }
+
+    /// Returns the client that sends a request as part of this action, unless that's an actor, whose
+    /// ID only its cluster knows. Membership changes are sent by the user's own client.
     pub fn asker(&self) -> Option<ClientId> {
         match self {
             Self::Request { client, .. } => Some(*client),
@@ -277,7 +294,13 @@ impl fmt::Display for Action {
                 MessageAction::Duplicate => write!(f, "duplicate {which}"),
                 MessageAction::Deliver => write!(f, "deliver {which}"),
             },
-            Self::Request { client, operation, via } => write_request(f, *client, operation, *via),
+            Self::Request { client, operation, via } => {
+                if client.name().is_some() {
+                    write!(f, "as {client} ")?;
+                }
+                write_request(f, operation, *via)?;
+                if *client == ClientId::ONCE { write!(f, " once") } else { Ok(()) }
+            }
             Self::Clients(None) => write!(f, "clients off"),
             Self::Clients(Some(workload)) => write!(f, "clients {workload}"),
             Self::Program { nodes, source } => {
@@ -289,6 +312,9 @@ impl fmt::Display for Action {
             }
             Self::Chaos(None) => write!(f, "chaos off"),
             Self::Chaos(Some(chance)) => write!(f, "chaos {chance}"),
+            Self::Actor { name, action: request @ ActorAction::Send { .. } } => {
+                write!(f, "as {name} {request}")
+            }
             Self::Actor { name, action } => write!(f, "client {name} {action}"),
         }
     }
@@ -304,16 +330,12 @@ pub(in crate::cluster) fn format_partition(groups: &[Vec<NodeId>]) -> String {
     groups.iter().map(|group| format_nodes(group)).collect::<Vec<_>>().join(" | ")
 }
 
-/// Formats a client request as a script command, such as `as c1 get color from n2 stale`.
-fn write_request(
+/// Formats a request as a script command without its client, such as `get color from n2 stale`.
+pub(in crate::cluster) fn write_request(
     f: &mut fmt::Formatter<'_>,
-    client: ClientId,
     operation: &Operation,
     via: Option<NodeId>,
 ) -> fmt::Result {
-    if client.name().is_some() {
-        write!(f, "as {client} ")?;
-    }
     write!(f, "{operation}")?;
 
     if let Operation::Read { consistency, .. } = operation {
@@ -326,10 +348,6 @@ fn write_request(
         }
     } else if let Some(node) = via {
         write!(f, " via {node}")?;
-    }
-
-    if client == ClientId::ONCE {
-        write!(f, " once")?;
     }
     Ok(())
 }
@@ -371,6 +389,9 @@ impl fmt::Display for ClockChange {
 
 const NEEDS_STORE: &str = "the nodes run a program, which has only `set`, `get`, `delete`, and \
     `cas`; revisions, transactions, expiry, and watches need Kvorum's own Raft";
+
+const HAS_ACTORS: &str =
+    "named clients need Kvorum's own store, so remove the clients before you run a program";
 
 const NO_ENGINE: &str = "custom programs can't run here yet, but you can run yours in a terminal \
     with `kvorum run --program PROGRAM SCRIPT`";
@@ -436,7 +457,8 @@ impl fmt::Display for ActionError {
                 write!(f, "nodes run a program, and only Kvorum's own Raft can do this")
             }
             Self::NeedsStore => f.write_str(NEEDS_STORE),
-            Self::Actor(error) => error.fmt(f),
+            Self::HasActors => f.write_str(HAS_ACTORS),
+            Self::Actor(name, error) => error.write(f, name),
             Self::InvalidCommand => write!(f, "this command is empty or exceeds a limit"),
             Self::NoEngine => f.write_str(NO_ENGINE),
             Self::LargeWorkload => write!(

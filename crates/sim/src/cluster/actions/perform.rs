@@ -8,8 +8,8 @@ use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
 use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 use crate::cluster::{
-    ActorError, Cluster, DiskState, FactKind, Fault, Hold, LinkChange, MAX_REVISION_OFFSET,
-    Machine, MessageRef, Operation, RequestId, Status, TouchedNodes, Workload, YOU,
+    Cluster, DiskState, FactKind, Fault, Hold, LinkChange, MAX_REVISION_OFFSET, Machine,
+    MessageRef, Operation, RequestId, Status, TouchedNodes, Workload, YOU,
 };
 
 /// The shortest interval allowed for timers and workload clients. Anything shorter is too fast to
@@ -71,7 +71,7 @@ impl Cluster {
             Action::Program { nodes, source } => self.set_program(nodes, source)?,
             Action::Clients(workload) => self.set_workload(*workload)?,
             Action::Chaos(level) => self.chaos.set(*level, &mut self.env),
-            Action::Actor { name, action } => self.apply_to_actor(name, action)?,
+            Action::Actor { name, action } => return self.apply_to_actor(name, action),
         }
         Ok(None)
     }
@@ -147,6 +147,16 @@ impl Cluster {
         if !client.is_by_hand() && client != ClientId::TIMER {
             return Err(ActionError::NoName(client));
         }
+        self.check_request(&operation, via)?;
+        Ok(self.begin_request(client, operation, via))
+    }
+
+    /// Checks that the nodes can serve a request, whoever sends it.
+    pub(in crate::cluster) fn check_request(
+        &self,
+        operation: &Operation,
+        via: Option<NodeId>,
+    ) -> Result<(), ActionError> {
         if self.has_programs() && operation.needs_revisions() {
             return Err(ActionError::NeedsStore);
         }
@@ -156,8 +166,7 @@ impl Cluster {
         if let Some(node) = via {
             self.require_node(node)?;
         }
-
-        Ok(self.begin_request(client, operation, via))
+        Ok(())
     }
 
     /// Asks the cluster to add a voter or learner, after starting a machine for it if necessary.
@@ -553,7 +562,7 @@ impl Cluster {
             return Err(ActionError::NoEngine);
         }
         if !self.actors().is_empty() {
-            return Err(ActionError::Actor(ActorError::BlocksProgram));
+            return Err(ActionError::HasActors);
         }
 
         let all_nodes: Vec<NodeId> = self.machines.keys().copied().collect();

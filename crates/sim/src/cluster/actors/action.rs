@@ -3,14 +3,16 @@
 use std::fmt;
 
 use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
 use kvorum_raft::store::{Key, Ttl, Value, Word};
 use serde::{Deserialize, Serialize};
 
 use super::{ActorName, MAX_ACTORS};
-use crate::cluster::Reach;
+use crate::cluster::actions::action::write_request;
+use crate::cluster::{Operation, Reach};
 
 /// Something that's done to one actor. Its `Display` output is what follows `client NAME` in a
-/// script.
+/// script, or `as NAME` for a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ActorAction {
     Add,
@@ -33,6 +35,12 @@ pub enum ActorAction {
     Write(LockedWrite),
     /// Releases the lock as soon as the actor holds it and has made its write.
     Unlock,
+    /// Sends one request to `via`, or to a node of the actor's choice. The actor must be running,
+    /// and have no routine.
+    Send {
+        operation: Operation,
+        via: Option<NodeId>,
+    },
 }
 
 /// A small program that an actor runs.
@@ -62,15 +70,22 @@ pub struct LockedWrite {
 /// Why an action on an actor was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActorError {
-    BadName,
     Unknown,
     NameTaken,
     Full,
     Down,
     Running,
     Paused,
+    /// A paused actor can't send a request.
+    CannotSend,
+    /// `as NAME` wouldn't mean this actor, so its request couldn't be recorded.
+    NumberedName,
+    /// A request has to be about keys.
+    NoKey,
     /// The actor is already running a routine.
     Busy,
+    /// A routine can't start until the actor's requests have ended.
+    Waiting,
     /// The actor has no routine to stop.
     Idle,
     /// The actor isn't running [`Routine::Lock`].
@@ -85,8 +100,6 @@ pub enum ActorError {
     BadNumber,
     /// Some nodes run a program.
     NeedsStore,
-    /// A program can't be started while there are actors.
-    BlocksProgram,
 }
 
 impl Routine {
@@ -142,6 +155,7 @@ impl fmt::Display for ActorAction {
                 write_flag(f, "fenced", *is_fenced)
             }
             Self::Unlock => f.write_str("unlock"),
+            Self::Send { operation, via } => write_request(f, operation, *via),
         }
     }
 }
@@ -181,37 +195,50 @@ fn write_flag(f: &mut fmt::Formatter<'_>, keyword: &str, is_set: bool) -> fmt::R
     if is_set { write!(f, " {keyword}") } else { Ok(()) }
 }
 
-impl fmt::Display for ActorError {
+impl ActorError {
+    /// Explains why the action on the actor with this `name` was rejected.
     #[inline(never)]
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::BadName => return write!(f, "a client needs {}", ActorName::RULES),
-            Self::Unknown => "there is no client with that name; add one with `client NAME add`",
-            Self::NameTaken => "another client already has that name",
-            Self::Full => return write!(f, "there are {MAX_ACTORS} clients, which is the maximum"),
-            Self::Down => "this client is down, so restart it first",
-            Self::Running => "this client is already running",
-            Self::Paused => "this client is already paused",
-            Self::Busy => "this client is still running a routine, so wait for it or stop it",
-            Self::Idle => "this client isn't running a routine",
-            Self::NoLock => "this client neither holds a lock nor is waiting for one",
-            Self::WriteWaiting => "this client hasn't finished its previous write",
-            Self::Unlocking => "this client is already about to release its lock",
-            Self::SameKey => "this needs two different keys, and a lock counts as one of them",
-            Self::BadTtl => return write!(f, "a lock's lifetime must be {}", Routine::TTL_RANGE),
-            Self::BadNumber => {
-                return write!(f, "a count or an amount must be {}", Routine::NUMBER_RANGE);
+    pub(in crate::cluster) fn write(
+        self,
+        f: &mut fmt::Formatter<'_>,
+        name: &ActorName,
+    ) -> fmt::Result {
+        match self {
+            Self::Unknown => {
+                write!(f, "there is no client named {name}; add one with `client {name} add`")
             }
-            Self::NeedsStore => {
-                "the nodes run a program, and clients' routines need the revisions, expiry, and \
+            Self::NameTaken => write!(f, "another client already has that name"),
+            Self::Full => write!(f, "there are {MAX_ACTORS} clients, which is the maximum"),
+            Self::Down => write!(f, "the client {name} is down, so restart it first"),
+            Self::Running => write!(f, "the client {name} is already running"),
+            Self::Paused => write!(f, "the client {name} is already paused"),
+            Self::CannotSend => write!(f, "the client {name} is paused, so resume it first"),
+            Self::NumberedName => write!(
+                f,
+                "a name like {name} can't follow `as`, so rename the client before it sends a request"
+            ),
+            Self::NoKey => write!(f, "the client {name} can't change the cluster's membership"),
+            Self::Busy => {
+                write!(f, "the client {name} is still running a routine, so wait for it or stop it")
+            }
+            Self::Waiting => write!(
+                f,
+                "the client {name} can't start a routine while it's waiting for a response"
+            ),
+            Self::Idle => write!(f, "the client {name} isn't running a routine"),
+            Self::NoLock => write!(f, "the client {name} isn't running the `lock` routine"),
+            Self::WriteWaiting => write!(f, "the client {name} hasn't finished its previous write"),
+            Self::Unlocking => write!(f, "the client {name} is already about to release its lock"),
+            Self::SameKey => {
+                write!(f, "this needs two different keys, and a lock counts as one of them")
+            }
+            Self::BadTtl => write!(f, "a lock's lifetime must be {}", Routine::TTL_RANGE),
+            Self::BadNumber => write!(f, "a count or an amount must be {}", Routine::NUMBER_RANGE),
+            Self::NeedsStore => write!(
+                f,
+                "the nodes run a program, and named clients need the revisions, expiry, and \
                  watches of Kvorum's own store"
-            }
-            Self::BlocksProgram => {
-                "clients' routines need Kvorum's own store, so remove the clients before you run a \
-                 program"
-            }
-        })
+            ),
+        }
     }
 }
-
-impl std::error::Error for ActorError {}

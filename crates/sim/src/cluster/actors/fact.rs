@@ -123,6 +123,7 @@ fn write_action(f: &mut fmt::Formatter<'_>, name: &ActorName, action: &ActorActi
             )
         }
         ActorAction::Unlock => write!(f, "{name} will release the lock."),
+        ActorAction::Send { operation, .. } => write!(f, "{name} sends `{operation}`."),
     }
 }
 

@@ -1,7 +1,7 @@
 //! The clients that have a name and a card, and that run routines such as taking a lock.
 //!
 //! Scripts and the screen call them clients. The code calls them *actors*, to tell them from the
-//! senders of single requests (`you`, `c1`) and from the background workload.
+//! clients without a card (`you`, `c1`) and from the background workload.
 //!
 //! An actor is a process, so it can be paused, killed, and cut off. It knows only what responses
 //! have told it, and it sends its requests through `clients`, as everyone else does. It draws no
@@ -9,6 +9,7 @@
 //!
 //! * `name.rs` and `action.rs` define what you can do to an actor, and `perform.rs` does it.
 //! * `routines` has the state machines, and `turns.rs` connects them to the simulation.
+//! * `requests.rs` sends the single requests of `as NAME`, which an actor takes between routines.
 //! * `belief.rs` is what an actor thinks, and `anomaly.rs` is what its writes really did.
 //! * `fact.rs` reports each step, and `saved.rs` carries the actors through a checkpoint.
 
@@ -18,6 +19,7 @@ mod belief;
 mod fact;
 mod name;
 mod perform;
+mod requests;
 mod routines;
 mod saved;
 mod turns;
@@ -31,7 +33,7 @@ pub use fact::{ActorEvent, ActorFact, Response};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Outcome, Revision, Seq, SessionId};
 use kvorum_raft::{Index, NodeId};
-pub use name::ActorName;
+pub use name::{ActorName, BadActorName};
 use serde::{Deserialize, Serialize};
 
 use self::anomaly::Assumption;
@@ -65,6 +67,9 @@ pub struct Actor {
     /// The last response that the actor processed, apart from renewals that succeeded.
     #[serde(skip)]
     pub last_response: Option<Response>,
+    /// The request that `last_response` ended, if it was sent by hand.
+    #[serde(skip)]
+    pub last_request: Option<RequestId>,
     /// What went wrong with one of the latest routine's writes, and in which log entry. The actor
     /// itself doesn't know.
     pub anomaly: Option<(Index, Anomaly)>,
@@ -75,7 +80,8 @@ pub struct Actor {
     assumptions: Vec<(WriteId, Assumption)>,
     inherited_response: Option<InheritedResponse>,
 
-    /// The requests that are waiting for a response. Only a watcher of two keys has more than one.
+    /// The requests that are waiting for a response, oldest first. They belong to the routine if
+    /// there is one, and were sent by hand otherwise.
     #[serde(skip)]
     requests: Vec<RequestId>,
     #[serde(skip)]

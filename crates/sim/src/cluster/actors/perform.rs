@@ -7,17 +7,18 @@ use super::{
     Actor, ActorAction, ActorError, ActorEvent, ActorName, Belief, LockedWrite, MAX_ACTORS,
     MAX_FORMER_NAMES, Routine,
 };
-use crate::cluster::{ActionError, Cluster, Reach, Status};
+use crate::cluster::{ActionError, Cluster, Reach, RequestId, Status};
 
 impl Cluster {
+    /// If the action sends a request, returns its ID.
     #[inline(never)]
     pub(in crate::cluster) fn apply_to_actor(
         &mut self,
         name: &ActorName,
         action: &ActorAction,
-    ) -> Result<(), ActionError> {
+    ) -> Result<Option<RequestId>, ActionError> {
         if self.has_programs() {
-            return Err(ActionError::Actor(ActorError::NeedsStore));
+            return Err(ActionError::Actor(name.clone(), ActorError::NeedsStore));
         }
         if let ActorAction::Reach(Reach::SideOf(node)) = action
             && self.machine(*node).is_none()
@@ -26,15 +27,18 @@ impl Cluster {
         }
 
         let id = match action {
+            ActorAction::Send { operation, via } => {
+                return self.send_as_actor(name, operation, *via).map(Some);
+            }
             ActorAction::Add => self.add_actor(name),
             _ => self.check_actor_action(name, action),
         };
-        let id = id.map_err(ActionError::Actor)?;
+        let id = id.map_err(|error| ActionError::Actor(name.clone(), error))?;
 
         // Report first, while the actor still exists and has its old name.
         self.report_actor(id, ActorEvent::Did(action.clone()));
         self.change_actor(id, action);
-        Ok(())
+        Ok(None)
     }
 
     fn add_actor(&mut self, name: &ActorName) -> Result<ClientId, ActorError> {
@@ -69,7 +73,7 @@ impl Cluster {
                 _ => Ok(()),
             },
             (ActorAction::Add, _) => Err(ActorError::NameTaken),
-            (ActorAction::Remove | ActorAction::Reach(_), _) => Ok(()),
+            (ActorAction::Remove | ActorAction::Reach(_) | ActorAction::Send { .. }, _) => Ok(()),
 
             (ActorAction::Restart, Status::Down) => Ok(()),
             (_, Status::Down) => Err(ActorError::Down),
@@ -80,6 +84,7 @@ impl Cluster {
             (ActorAction::Pause | ActorAction::Resume | ActorAction::Kill, _) => Ok(()),
 
             (ActorAction::Start(_), _) if actor.routine.is_some() => Err(ActorError::Busy),
+            (ActorAction::Start(_), _) if !actor.requests.is_empty() => Err(ActorError::Waiting),
             (ActorAction::Start(routine), _) => routine.validate(),
             (ActorAction::Stop, _) if actor.routine.is_none() => Err(ActorError::Idle),
             (ActorAction::Stop, _) => Ok(()),
@@ -93,7 +98,7 @@ impl Cluster {
     fn change_actor(&mut self, id: ClientId, action: &ActorAction) -> Option<()> {
         let actor = self.actor_mut(id)?;
         match action {
-            ActorAction::Add => {}
+            ActorAction::Add | ActorAction::Send { .. } => {}
             ActorAction::Rename(name) => actor.name = name.clone(),
             ActorAction::Remove => self.remove_actor(id),
             ActorAction::Pause => actor.status = Status::Paused,
@@ -143,7 +148,7 @@ impl Cluster {
         actor.routine = None;
         actor.progress = None;
         actor.belief = Belief::Nothing;
-        actor.last_response = None;
+        actor.forget_last_response();
         actor.inherited_response = None;
     }
 }
@@ -157,6 +162,7 @@ impl Actor {
             routine: None,
             belief: Belief::Nothing,
             last_response: None,
+            last_request: None,
             anomaly: None,
             progress: None,
             assumptions: Vec::new(),
@@ -173,7 +179,7 @@ impl Actor {
         self.routine = Some(routine.clone());
         self.progress = Some(Progress::new(routine));
         self.belief = Belief::Nothing;
-        self.last_response = None;
+        self.forget_last_response();
         self.anomaly = None;
     }
 

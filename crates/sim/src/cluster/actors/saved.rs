@@ -2,7 +2,8 @@
 //!
 //! An actor simply repeats a read, or a write that no leader has appended. If its write has been
 //! executed, it gets the response in the next run. Otherwise, it's left as unsure as it would be
-//! after a timeout, because the entry may still be committed.
+//! after a timeout, because the entry may still be committed. A request that was sent by hand is
+//! abandoned, like any other client's.
 
 use std::sync::Arc;
 
@@ -52,7 +53,7 @@ impl Cluster {
     fn owed_response(&self, actor: &Actor) -> Option<InheritedResponse> {
         let pending = self.clients.pending.get(actor.requests.first()?)?;
         let command = pending.request_trace.operation.command()?.clone();
-        if !pending.is_appended {
+        if !pending.is_appended || actor.routine.is_none() {
             return None;
         }
 

@@ -35,7 +35,7 @@ impl Cluster {
         self.actor(id).is_none_or(|actor| {
             actor.turn_generation != generation
                 || actor.status != Status::Running
-                || actor.progress.is_none()
+                || (actor.progress.is_none() && actor.inbox.is_empty())
         })
     }
 
@@ -143,13 +143,19 @@ impl Cluster {
         Some(())
     }
 
-    /// Passes the result of a request to the routine of the actor that sent it.
+    /// Passes the result of a request to the actor that sent it.
     pub(in crate::cluster) fn on_actor_response(
         &mut self,
         id: ClientId,
         request: RequestId,
         response: Response,
     ) {
+        if let Some(actor) = self.actor_mut(id)
+            && actor.routine.is_none()
+        {
+            return actor.finish_single_request(request, response);
+        }
+
         // A watcher of two keys has no more use for its other watch.
         self.abandon_requests(id);
         self.learn(id, Some(request), response);
@@ -197,7 +203,13 @@ impl Cluster {
             let answer = pending.request_trace.operation.timeout_answer();
             let wrote = pending.write_id();
 
-            self.clients.finish(self.env.now, request, answer.clone());
+            // Whoever asked for a single request may be waiting for it to end.
+            if let Some((trace, _)) = self.clients.finish(self.env.now, request, answer.clone())
+                && trace.is_by_hand()
+                && !self.env.is_quiet
+            {
+                self.finished.push(trace);
+            }
             self.calls.push(CallEvent::Ended { id: request, answer, revision: None, wrote });
         }
     }

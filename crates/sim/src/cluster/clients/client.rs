@@ -9,6 +9,8 @@ use kvorum_raft::store::{
 use kvorum_raft::{Change, Index, NodeId, Position, Refusal};
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::ActorName;
+
 /// The consistency level of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Consistency {
@@ -298,6 +300,9 @@ pub enum Postponement {
 pub struct RequestTrace {
     pub id: RequestId,
     pub client: ClientId,
+    /// The client's name, if it's an actor that was told to send this request. The requests of a
+    /// routine have none.
+    pub actor_name: Option<ActorName>,
     pub operation: Operation,
     pub hops: Vec<(Time, Hop)>,
     /// When the request ended and with what result, or `None` if it's still pending.
@@ -305,6 +310,28 @@ pub struct RequestTrace {
     /// The revision that came with the answer. That's the key's new revision after a write, and its
     /// current one otherwise. For a `txn`, it's the store's.
     pub revision: Option<Revision>,
+}
+
+impl RequestTrace {
+    /// Whether someone asked for this request, rather than a routine or a workload sending it.
+    pub fn is_by_hand(&self) -> bool {
+        self.client.is_by_hand() || self.actor_name.is_some()
+    }
+
+    /// What a script calls the client, such as `Ada` or `c2`.
+    pub fn client_name(&self) -> String {
+        client_name(&self.client, self.actor_name.as_ref()).to_string()
+    }
+}
+
+pub(in crate::cluster) fn client_name<'a>(
+    client: &'a ClientId,
+    actor_name: Option<&'a ActorName>,
+) -> &'a dyn fmt::Display {
+    match actor_name {
+        Some(name) => name,
+        None => client,
+    }
 }
 
 /// Formats the operation in script syntax, without any `via` or `from` clause.

@@ -419,9 +419,9 @@ impl Clients {
         }
         let Some(pending) = self.pending.get_mut(&id) else { return };
         let trace = &mut pending.request_trace;
-        // An actor reports its own steps. Its watch can last for minutes, with a new attempt every
+        // A routine reports its own steps. Its watch can last for minutes, with a new attempt every
         // second, so only the latest attempt is kept.
-        if trace.client.is_actor() {
+        if trace.client.is_actor() && !trace.is_by_hand() {
             if matches!(hop, Hop::Sent { .. }) && matches!(pending.call, Call::Watch { .. }) {
                 trace.hops.clear();
             }
@@ -429,8 +429,7 @@ impl Clients {
             return;
         }
 
-        let is_from_user = trace.client.is_by_hand();
-        if !is_from_user {
+        if !trace.is_by_hand() {
             return;
         }
 
@@ -442,7 +441,8 @@ impl Clients {
 
         trace.hops.push((env.now, hop));
         let operation = trace.operation.clone();
-        env.report(FactKind::Request { id, client: trace.client, operation, hop });
+        let actor_name = trace.actor_name.clone();
+        env.report(FactKind::Request { id, client: trace.client, actor_name, operation, hop });
     }
 
     /// Sends a node's reply to a client, and adds it to the request's trace.

@@ -18,8 +18,9 @@ use super::programs::RaftChange;
 use super::requests::{write_hop, write_response};
 use super::sentences;
 use crate::cluster::actions::action::format_partition;
+use crate::cluster::clients::client::client_name;
 use crate::cluster::{
-    ActorFact, Answer, Body, ClockChange, DiskRecovery, DiskState, Endpoint, Hop, Loss,
+    ActorFact, ActorName, Answer, Body, ClockChange, DiskRecovery, DiskState, Endpoint, Hop, Loss,
     MessageAction, Operation, RequestId, RoleKind,
 };
 
@@ -58,9 +59,22 @@ pub enum FactKind {
     /// The user dropped, delayed, duplicated, or delivered a message manually.
     Handled { kind: MessageType, from: Endpoint, to: Endpoint, handling: MessageAction },
     /// A client's request took another step, such as being sent, redirected, or appended.
-    Request { id: RequestId, client: ClientId, operation: Operation, hop: Hop },
+    /// `actor_name` is that of its [trace](crate::cluster::RequestTrace::actor_name).
+    Request {
+        id: RequestId,
+        client: ClientId,
+        actor_name: Option<ActorName>,
+        operation: Operation,
+        hop: Hop,
+    },
     /// A client's request finished.
-    Answered { id: RequestId, client: ClientId, operation: Operation, answer: Answer },
+    Answered {
+        id: RequestId,
+        client: ClientId,
+        actor_name: Option<ActorName>,
+        operation: Operation,
+        answer: Answer,
+    },
     /// A client that runs routines took a step, or something happened to it.
     Actor(Arc<ActorFact>),
 }
@@ -219,8 +233,20 @@ impl FactKind {
             // A lost message stands out only if the user dropped it.
             Self::Lost { loss, .. } => *loss != Loss::Dropped,
             Self::Actor(fact) => fact.is_detail(),
-            // An actor's own fact says what the response means to it.
-            Self::Answered { client, .. } => client.is_actor(),
+            // A routine's own fact says what the response means to it.
+            Self::Answered { client, actor_name, .. } => client.is_actor() && actor_name.is_none(),
+            _ => false,
+        }
+    }
+
+    /// Whether this fact is about a request that someone asked for, rather than one from a routine
+    /// or a workload.
+    pub fn is_by_hand(&self) -> bool {
+        match self {
+            Self::Request { client, actor_name, .. }
+            | Self::Answered { client, actor_name, .. } => {
+                client.is_by_hand() || actor_name.is_some()
+            }
             _ => false,
         }
     }
@@ -314,28 +340,45 @@ impl fmt::Display for FactKind {
             Self::SwitchedOff(node) => {
                 write!(f, "{node} is no longer a member of the cluster, so it's shut down.")
             }
-            Self::Lost { kind, from, to, loss } => {
-                write!(f, "The {kind} from {from} to {to} is lost because {loss}.")
-            }
+            Self::Lost { kind, from, to, loss } => write_loss(f, *kind, from, to, *loss),
             Self::Handled { kind, from, to, handling } => {
-                write!(f, "The {kind} from {from} to {to} ")?;
-                match handling {
-                    MessageAction::Drop => write!(f, "is dropped manually."),
-                    MessageAction::Delay(delay) => write!(f, "is delayed by {delay}."),
-                    MessageAction::Duplicate => {
-                        write!(f, "is duplicated, so two copies are now in flight.")
-                    }
-                    MessageAction::Deliver => write!(f, "is delivered manually."),
-                }
+                write_handling(f, *kind, from, to, *handling)
             }
-            Self::Request { client, operation, hop, .. } => {
-                write_hop(f, *client, client, operation, hop)
+            Self::Request { client, actor_name, operation, hop, .. } => {
+                write_hop(f, *client, client_name(client, actor_name.as_ref()), operation, hop)
             }
-            Self::Answered { client, operation, answer, .. } => {
-                write_response(f, *client, client, operation, answer)
+            Self::Answered { client, actor_name, operation, answer, .. } => {
+                let name = client_name(client, actor_name.as_ref());
+                write_response(f, *client, name, operation, answer)
             }
             Self::Actor(fact) => fact.fmt(f),
         }
+    }
+}
+
+pub(super) fn write_loss(
+    f: &mut fmt::Formatter<'_>,
+    kind: MessageType,
+    from: &dyn fmt::Display,
+    to: &dyn fmt::Display,
+    loss: Loss,
+) -> fmt::Result {
+    write!(f, "The {kind} from {from} to {to} is lost because {loss}.")
+}
+
+pub(super) fn write_handling(
+    f: &mut fmt::Formatter<'_>,
+    kind: MessageType,
+    from: &dyn fmt::Display,
+    to: &dyn fmt::Display,
+    handling: MessageAction,
+) -> fmt::Result {
+    write!(f, "The {kind} from {from} to {to} ")?;
+    match handling {
+        MessageAction::Drop => write!(f, "is dropped manually."),
+        MessageAction::Delay(delay) => write!(f, "is delayed by {delay}."),
+        MessageAction::Duplicate => write!(f, "is duplicated, so two copies are now in flight."),
+        MessageAction::Deliver => write!(f, "is delivered manually."),
     }
 }
 

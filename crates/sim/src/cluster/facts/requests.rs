@@ -5,7 +5,8 @@ use std::fmt;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 
-use crate::cluster::{Answer, FactKind, Hop, Operation, Postponement};
+use super::fact::{write_handling, write_loss};
+use crate::cluster::{Answer, Endpoint, FactKind, Hop, Operation, Postponement};
 
 /// Writes the sentence for one step in a request's progress, such as being sent or redirected.
 #[inline(never)]
@@ -131,11 +132,19 @@ pub(super) fn write_response(
 }
 
 impl FactKind {
-    /// The sentence for the sending or the result of a request, with `name` for its client. Returns
-    /// `None` for any other fact.
+    /// The sentence for the sending or the result of a request, or for the fate of one of its
+    /// messages, with `name` for its client. Returns `None` for any other fact.
     #[inline(never)]
     pub fn with_client_name(&self, name: &str) -> Option<String> {
+        let end = |end: &Endpoint| end.node().map_or_else(|| name.to_string(), |it| it.to_string());
         Some(match self {
+            Self::Lost { kind, from, to, loss } => {
+                fmt::from_fn(|f| write_loss(f, *kind, &end(from), &end(to), *loss)).to_string()
+            }
+            Self::Handled { kind, from, to, handling } => {
+                fmt::from_fn(|f| write_handling(f, *kind, &end(from), &end(to), *handling))
+                    .to_string()
+            }
             Self::Request { client, operation, hop: hop @ Hop::Sent { .. }, .. } => {
                 fmt::from_fn(|f| write_hop(f, *client, &name, operation, hop)).to_string()
             }

@@ -110,7 +110,7 @@ impl Cluster {
             wrote: None,
         });
         if !self.env.is_quiet {
-            self.env.report(FactKind::Answered { id, client, operation, answer });
+            self.env.report(FactKind::Answered { id, client, actor_name: None, operation, answer });
         }
     }
 }

@@ -130,6 +130,10 @@ impl Outcomes {
         self.records.iter().find(|record| record.id == id)
     }
 
+    pub(crate) fn sender_of(&self, id: RequestId) -> Option<ClientId> {
+        Some(self.find(id)?.client)
+    }
+
     /// The entry with which a write took effect or was rejected.
     pub(crate) fn applied_entry(&self, id: RequestId) -> Option<Position> {
         self.find(id)?.applied

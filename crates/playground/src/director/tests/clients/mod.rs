@@ -1,6 +1,7 @@
 //! Gives the demonstrations with clients as a lecturer would, on the script and off it.
 
 mod ledger;
+mod requests;
 mod truth;
 
 use std::panic::catch_unwind;
@@ -100,6 +101,29 @@ fn the_watcher_of_a_transfer_is_up_to_date_whenever_a_step_stops() {
             assert!(bob.belief.as_ref().unwrap().is_true, "step {number}: {bob:?}");
         }
     }
+}
+
+#[test]
+fn a_demonstration_points_at_the_same_entries_in_a_restored_store() {
+    let entries = |offset: u64| {
+        let mut playground = playground_after_script(&format!(
+            "cluster 1 seed 1\nrevision-offset {offset}\nwait leader"
+        ));
+        demonstrations::start(&mut playground, Demonstration::FrozenHolder).unwrap();
+        playground.apply(Input::Speed(Speed::new(4_000))).unwrap();
+
+        let mut entries = Vec::new();
+        for _ in 1..playground.view().story.unwrap().count {
+            apply_and_wait(&mut playground, Input::Story(StoryMove::Next)).unwrap();
+            for _ in 0..100 {
+                playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
+            }
+            entries.push(playground.view().story.unwrap().subject.entries);
+        }
+        entries
+    };
+
+    assert_eq!(entries(1_000), entries(0));
 }
 
 #[test]

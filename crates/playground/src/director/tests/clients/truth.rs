@@ -151,7 +151,13 @@ pub(in crate::director::tests) fn check_caption(
     if beat.text.starts_with("`lock` expired.") {
         return Some(Ledger::of(playground.cluster()).by("timer").any(|line| line.has_succeeded));
     }
-    if beat.subject.clients.is_empty() {
+    if let Some((name, _)) = beat.text.split_once(" is cut off from every node, so ") {
+        let view = playground.view();
+        let card = view.clients.iter().find(|card| card.name == name)?;
+        return Some(card.unreachable.len() == view.nodes.len());
+    }
+    // A single request gets the same captions whoever sends it.
+    if beat.subject.clients.is_empty() || beat.subject.request.is_some() {
         return None;
     }
     let facts = Facts::of(playground);
