@@ -96,7 +96,7 @@ async fn a_program_that_is_edited_after_its_exercise_stays_its_students_own() ->
     let program = |comment: &str| format!("{}// {comment}\n", EXERCISES[0].solution());
 
     Window::LAPTOP
-        .open("?seed=5&stage=1", async |page| {
+        .open("?seed=5&mode=code&stage=1", async |page| {
             page.paste_program(&program("First version")).await?;
             page.click("button", "Exit").await?;
             page.find("button", "Find a counterexample").await?;
