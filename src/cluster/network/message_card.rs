@@ -21,8 +21,8 @@ use yew::{
     use_state_eq,
 };
 
-use crate::browser::focus;
 use crate::browser::preferences::wants_less_motion;
+use crate::browser::{dom, focus, viewport};
 use crate::model::layout::main_view::Popup;
 use crate::ui::frame_context::{FrameContext, MarkedMessage};
 use crate::ui::session::Session;
@@ -41,8 +41,10 @@ pub(crate) struct Props {
     pub(crate) on_close: Callback<()>,
 }
 
-/// The card's width and height in pixels. It fits the four buttons and any message without entries.
-const CARD_SIZE: (f64, f64) = (312.0, 366.0);
+// The card's size in pixels.
+const CARD_WIDTH: f64 = 312.0;
+/// The room that a card gets until it turns out to need more.
+const USUAL_HEIGHT: f64 = 366.0;
 
 /// The width and height of the area around a message that its card shouldn't cover.
 const MESSAGE_CLEARANCE: (f64, f64) = (36.0, 36.0);
@@ -56,12 +58,23 @@ const MAX_LISTED_MESSAGES: usize = 40;
 /// Renders the popup that explains a message and lets the user interfere with it.
 #[component]
 pub(crate) fn MessageCard(props: &Props) -> Html {
-    let MessageDetail { id, from, to, .. } = &props.message;
-    let id = *id;
+    let id = props.message.id;
     let typed_delay = use_state_eq(|| DEFAULT_DELAY.as_millis().to_string());
 
+    // Open fields, long entries, and a projector's text all make the card taller.
+    let height = use_state_eq(|| USUAL_HEIGHT);
+    let fit_content = {
+        let height = height.setter();
+        Callback::from(move |()| height.set(content_height().max(USUAL_HEIGHT)))
+    };
+    use_effect_with(id, {
+        let fit_content = fit_content.clone();
+        move |_| fit_content.emit(())
+    });
+
     // The position and explanation are memoized so that they don't change as the message moves on.
-    let position = use_memo((id, Rc::clone(&props.layout)), |_| card_position(props));
+    let position =
+        use_memo((id, Rc::clone(&props.layout), *height), |_| card_position(props, *height));
     let (style, anchor) = (*position).clone();
     let explanation = use_memo(id, |_| explain_message(props));
 
@@ -91,15 +104,21 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
             onkeydown={popup_key_handler(&props.on_close)}
         >
             { popup_head(&props.message.title(), &props.on_close) }
-            <small>{ format!("m{id}: {from} → {to}") }</small>
+            <small>{ format!("m{id}: {}", route(&props.session, &props.message)) }</small>
             <p id="explanation" class="explanation">
                 { explanation.as_deref().map(formatted_text) }
             </p>
             { delivery_progress(&props.message) }
-            { fields(&props.message) }
+            { fields(&props.message, &fit_content) }
             if !props.message.has_ended() { { action_buttons(props, &typed_delay) } }
         </section>
     }
+}
+
+/// A message's sender and receiver, as in `Ada → n2`.
+fn route(session: &Session, message: &MessageDetail) -> String {
+    let state = session.state();
+    format!("{} → {}", state.client_name(message.from), state.client_name(message.to))
 }
 
 /// Focuses the first element in the open popup that matches `selector`.
@@ -107,9 +126,16 @@ fn focus_first(selector: &str) {
     focus::set(&format!("{POPUP_SELECTOR} {selector}"));
 }
 
+/// The height that the open card needs to show everything without scrolling.
+fn content_height() -> f64 {
+    let Some(card) = dom::find_html(POPUP_SELECTOR) else { return 0.0 };
+    let borders = card.offset_height() - card.client_height();
+    f64::from(card.scroll_height() + borders + 1) / viewport::font_scale()
+}
+
 /// Positions the card beside its message, or near the center of the view if the message isn't
 /// visible. Returns the card's CSS and the point on its edge that faces the message.
-fn card_position(props: &Props) -> (String, Point) {
+fn card_position(props: &Props, height: f64) -> (String, Point) {
     let Props { session, frame, layout, message, .. } = props;
     let traffic = frame.borrow().cluster.prepare_traffic(session.traffic());
     let visible_messages = frame.borrow().cluster.position_messages(&traffic, wants_less_motion());
@@ -118,7 +144,7 @@ fn card_position(props: &Props) -> (String, Point) {
         Some(flying) => flying.at,
         None => (layout.width / 2.0, layout.height / 2.0),
     };
-    place_popup(layout, &Rect::around(x, y, MESSAGE_CLEARANCE), CARD_SIZE)
+    place_popup(layout, &Rect::around(x, y, MESSAGE_CLEARANCE), (CARD_WIDTH, height))
 }
 
 /// Explains the card's message in plain words. Returns `None` if it's no longer in flight.
@@ -130,12 +156,12 @@ fn explain_message(props: &Props) -> Option<String> {
 
 /// Renders a message's fields in a collapsible section, which starts out expanded if the message
 /// comes from a user's program.
-fn fields(message: &MessageDetail) -> Html {
+fn fields(message: &MessageDetail, on_toggle: &Callback<()>) -> Html {
     let is_from_program = message.data.is_some() || message.text.is_some();
     html! {
-        <details class="message-fields" open={is_from_program}>
+        <details class="message-fields" open={is_from_program} ontoggle={on_toggle.reform(|_| ())}>
             <summary>{ "Fields" }</summary>
-            <dl>{ for message.rows().iter().map(field_row) }</dl>
+            <dl translate="no">{ for message.rows().iter().map(field_row) }</dl>
             if let Some(text) = message.text.as_ref().filter(|text| !text.json.is_empty()) {
                 <code class="message-box message-json" translate="no">{ &text.json }</code>
             }
@@ -253,8 +279,7 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
     let ListProps { session, on_open, .. } = props;
     let playground = session.shown();
     let (messages, total) = playground.messages(MAX_LISTED_MESSAGES);
-    let now = session.now();
-    let items: Html = messages.iter().map(|message| list_item(message, now, on_open)).collect();
+    let items: Html = messages.iter().map(|message| list_item(session, message, on_open)).collect();
 
     let first_button = if messages.is_empty() { "button" } else { ".menu-item" };
     use_effect_with((), move |()| focus_first(first_button));
@@ -288,10 +313,14 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
 }
 
 /// Renders a menu item that says when a message will arrive. Clicking it opens the message's card.
-fn list_item(message: &MessageDetail, now: Time, on_open: &Callback<Option<Popup>>) -> Html {
-    let MessageDetail { id, from, to, arrives_at, .. } = message;
+fn list_item(
+    session: &Session,
+    message: &MessageDetail,
+    on_open: &Callback<Option<Popup>>,
+) -> Html {
+    let MessageDetail { id, arrives_at, .. } = message;
 
-    let time_left = span(arrives_at.since(now));
+    let time_left = span(arrives_at.since(session.now()));
     let status = if *arrives_at == Time::END {
         // In manual mode, a message doesn't arrive until the user delivers it.
         format!("m{id}, waiting for you")
@@ -305,7 +334,7 @@ fn list_item(message: &MessageDetail, now: Time, on_open: &Callback<Option<Popup
     let onclick = on_open.reform(move |_| Some(card));
     html! {
         <button key={*id} type="button" class="menu-item" {onclick}>
-            { format!("{} {from} → {to}", message.title()) }
+            { format!("{} {}", message.title(), route(session, message)) }
             <small>{ status }</small>
         </button>
     }

@@ -107,10 +107,6 @@ fn cause_list(props: &Props, node: NodeId) -> Html {
     }
 }
 
-fn index_or_none(index: u64) -> String {
-    if index == 0 { "none".to_string() } else { index.to_string() }
-}
-
 /// A leader's `matchIndex` and `nextIndex` for each follower.
 fn follower_table(node: &NodeView) -> Html {
     // A program keeps these numbers in its own memory, which a real process doesn't expose.
@@ -131,7 +127,7 @@ fn follower_table(node: &NodeView) -> Html {
         html! {
             <tr key={follower.id.0}>
                 <th scope="row" translate="no">{ follower.id.to_string() }</th>
-                <td>{ index_or_none(follower.match_index) }</td>
+                <td>{ follower.match_index }</td>
                 <td>{ follower.next_index }<small>{ state }</small></td>
             </tr>
         }

@@ -99,7 +99,7 @@ fn log_fields(node: &NodeView) -> Vec<Field> {
     let process = node.process.as_deref();
     let is_built_in = node.program.is_none();
     let index_text = |index: u64| match index {
-        0 => unobserved_text(node).unwrap_or("none").to_string(),
+        0 => unobserved_text(node).unwrap_or("0").to_string(),
         _ => index.to_string(),
     };
     let mut fields = Vec::new();

@@ -108,7 +108,7 @@ async fn the_inspector_explains_a_nodes_role_and_its_missing_commit_index() -> O
             page.wait_for_text_in("region", &why, "timer").await?;
 
             // The leader hasn't committed anything yet, and that has an explanation too.
-            page.click("button", &format!("Why commit index none on n{leader}?")).await?;
+            page.click("button", &format!("Why commit index 0 on n{leader}?")).await?;
             page.wait_for_text(&format!("n{leader} doesn't know of any committed entries."))
                 .await?;
             Ok(())

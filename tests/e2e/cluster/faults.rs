@@ -28,7 +28,7 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
             page.wait_for_text_in("dialog", &dialog, "PreVote").await?;
 
             page.click("summary", "Fields").await?;
-            page.wait_for_text_in("dialog", &dialog, "last_log_index none").await?;
+            page.wait_for_text_in("dialog", &dialog, "lastLogIndex 0").await?;
 
             // *Delay* postpones its arrival by 50 ms.
             let original_ms = arrival_time_ms(page, &dialog).await?;

@@ -5,8 +5,8 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_sim::cluster::{
-    Action, Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Machine,
-    Offset, Rate, Reply, Status,
+    Action, Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, FieldValue, Flight,
+    LinkChange, Machine, Offset, Rate, Reply, Status,
 };
 
 use crate::history::playback::Playback;
@@ -111,7 +111,7 @@ fn message_fields(cluster: &Cluster, body: &Body) -> Vec<(&'static str, String)>
     }
 
     let mut fields: Vec<_> =
-        body.fields().into_iter().map(|(name, value)| (name, value.to_string())).collect();
+        body.fields().into_iter().map(|(name, value)| (name, value_text(name, &value))).collect();
 
     // A program can redirect a client to any node, so don't call that node the leader.
     if let Body::Answer(ClientAnswer { reply: Reply::Redirect(target), .. }) = body
@@ -121,4 +121,14 @@ fn message_fields(cluster: &Cluster, body: &Body) -> Vec<(&'static str, String)>
         *reply = target.map_or("ask another node".to_string(), |target| format!("ask {target}"));
     }
     fields
+}
+
+/// Writes a field's value as the paper and the message's label do, so an empty log ends at index 0.
+fn value_text(name: &str, value: &FieldValue) -> String {
+    match value {
+        FieldValue::Flag(is_set) => is_set.to_string(),
+        // A follower whose log is too short has no conflicting entry, rather than one from term 0.
+        FieldValue::None(()) if name != "conflict_term" => "0".to_string(),
+        _ => value.to_string(),
+    }
 }

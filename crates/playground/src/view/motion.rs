@@ -124,14 +124,14 @@ impl MessageDetail {
     }
 
     /// Returns the names and values to list on the message's card. A program's message shows its
-    /// own fields, truncated to fit, and any other message shows `self.fields`.
+    /// own fields, truncated to fit, and any other message shows `self.fields`, spelled as in the paper.
     pub fn rows(&self) -> Vec<(String, String)> {
         const MAX_ROWS: usize = 20;
         const MAX_NAME_CHARS: usize = 40;
 
         let program_fields = self.data.as_ref().map(fields).unwrap_or_default();
         if program_fields.is_empty() {
-            let rows = self.fields.iter().map(|(name, value)| (name.to_string(), value.clone()));
+            let rows = self.fields.iter().map(|(name, value)| (camel_case(name), value.clone()));
             return rows.collect();
         }
 
@@ -151,6 +151,18 @@ impl MessageDetail {
     pub fn is_held(&self) -> bool {
         self.fields.iter().any(|(name, _)| *name == Self::HELD)
     }
+}
+
+/// Turns `last_log_index` into `lastLogIndex`.
+fn camel_case(name: &str) -> String {
+    let mut words = name.split('_');
+    let mut result = words.next().unwrap_or_default().to_string();
+    for word in words {
+        let mut chars = word.chars();
+        result.extend(chars.next().map(|first| first.to_ascii_uppercase()));
+        result.push_str(chars.as_str());
+    }
+    result
 }
 
 impl Shape {
