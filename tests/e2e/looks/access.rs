@@ -118,6 +118,39 @@ async fn roles_and_faults_stay_distinguishable_with_forced_colors() -> Outcome {
         .await
 }
 
+/// Forced colors replace a transparent border's color too.
+#[tokio::test]
+#[ignore = "thorough"]
+async fn with_forced_colors_only_a_value_that_could_be_lost_has_an_outline() -> Outcome {
+    Window::LAPTOP
+        .with_site(async |page| {
+            page.open_app("?nodes=3&seed=1&speed=1000&raft=paper&mode=study").await?;
+            let features = json!({ "features": [{ "name": "forced-colors", "value": "active" }] });
+            page.driver().cdp().send_raw("Emulation.setEmulatedMedia", features).await?;
+
+            // The second write can't be committed, because the leader has no majority.
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.submit_set("city", "Oslo", leader).await?;
+            page.wait_for_stored_value(leader, "Oslo").await?;
+            for follower in (1..=3).filter(|node| *node != leader) {
+                page.click_node_button(follower, "Kill").await?;
+            }
+            page.submit_set("city", "Rome", leader).await?;
+
+            let outlines = "leader => {
+                const card = document.getElementById(`card-${leader}`);
+                const values = [...card.querySelectorAll('.pair-value')];
+                const hasOutline = it =>
+                    getComputedStyle(it).borderTopColor !== getComputedStyle(card).backgroundColor;
+                return values.length === 2 && values.map(hasOutline);
+            }";
+            let outlines = page.wait_for_js("two values", outlines, &[json!(leader)]).await?;
+            assert_eq!(outlines, json!([false, true]));
+            Ok(())
+        })
+        .await
+}
+
 #[tokio::test]
 #[ignore = "thorough"]
 async fn controls_are_at_least_24_pixels_on_a_laptop_and_44_on_a_phone() -> Outcome {
