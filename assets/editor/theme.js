@@ -28,9 +28,9 @@ export const theme = [
   syntaxHighlighting(
     HighlightStyle.define([
       { tag: tags.comment, color: "var(--ink-faint)" },
-      { tag: tags.keyword, color: "var(--term-6)" },
-      { tag: tags.string, color: "var(--term-2)" },
-      { tag: [tags.number, tags.bool, tags.null], color: "var(--term-1)" },
+      { tag: tags.keyword, color: "var(--term-0)" },
+      { tag: tags.string, color: "var(--term-1)" },
+      { tag: [tags.number, tags.bool, tags.null], color: "var(--term-3)" },
       { tag: tags.definition(tags.propertyName), fontWeight: "700" },
     ]),
   ),
