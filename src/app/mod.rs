@@ -19,7 +19,7 @@ use std::rc::Rc;
 use kvorum_determinism::time::Duration;
 use yew::{Callback, Component, Context, ContextProvider, Html, Properties, html};
 
-use self::runtime::announcer::Announcer;
+use self::runtime::announcer::region::LiveRegion;
 use self::runtime::background;
 use self::runtime::background::Background;
 use self::runtime::sounds::Sounds;
@@ -44,7 +44,7 @@ const REAL_CLUSTER_SPACETIME_SPAN: Duration = Duration::from_secs(5);
 pub(crate) enum Message {
     /// The cluster has advanced, so the cached views are out of date.
     Refresh,
-    /// It's time to show new events in the event log and announce them to screen readers.
+    /// It's time to show new events in the event log.
     Feed,
     /// The app's state has changed, which calls for both a refresh and a feed.
     Changed,
@@ -67,7 +67,7 @@ pub(crate) struct App {
     runtime: Rc<Runtime>,
     background: Background,
     view_cache: ViewCache,
-    announcer: Announcer,
+    live_region: LiveRegion,
     sounds: Sounds,
     guide: Guide,
     /// The messages of a real cluster that are being held while a popup shows them.
@@ -115,7 +115,7 @@ impl Component for App {
         let mut app = Self {
             background: Background::listen(&handles),
             view_cache: ViewCache::default(),
-            announcer: Announcer::default(),
+            live_region: LiveRegion::new(ctx.link().callback(|()| Message::Refresh)),
             sounds: Sounds::default(),
             guide: Guide::new(session.clone()),
             held_messages: HeldMessages::default(),
@@ -136,10 +136,6 @@ impl Component for App {
     }
 
     fn update(&mut self, _ctx: &Context<Self>, message: Message) -> bool {
-        if matches!(message, Message::NewRun) {
-            self.announcer.reset(&*self.handles.session.shown());
-        }
-
         match message {
             Message::Refresh => self.refresh(),
             Message::Feed => self.publish_new_events(),
@@ -147,6 +143,11 @@ impl Component for App {
                 self.refresh();
                 self.publish_new_events();
             }
+        }
+
+        // A feed leaves the cached view out of date.
+        if !matches!(message, Message::Feed) {
+            self.live_region.update(&self.handles.session.state(), &self.view_cache.view);
         }
 
         // Record what's on screen for a class or a second window that's following this tab.
@@ -187,7 +188,7 @@ impl App {
         &self.handles.session
     }
 
-    /// Passes the cluster's new events on to the event log and to screen readers.
+    /// Passes the cluster's new events on to the event log.
     fn publish_new_events(&mut self) {
         let session = &self.handles.session;
         if session.state().is_live() {
@@ -196,7 +197,6 @@ impl App {
 
         // The event log renders again whenever this counter changes.
         self.view_cache.feed += 1;
-        self.announcer.update(&*session.shown(), &self.view_cache.view, clock::now_ms());
     }
 
     /// Brings everything that's derived from the app's state up to date for the next render.

@@ -89,8 +89,14 @@ impl CaptionLine<'_> {
         let on_close = session.sender().reform(|_| Event::Escape { has_sheet: false });
 
         html! {
-            <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
-                <p dir="auto">{ formatted_text(explanation) }</p>
+            <div
+                class="caption-reason"
+                role="group"
+                aria-label="Why"
+                aria-describedby="caption-reason-text"
+                tabindex="-1"
+            >
+                <p id="caption-reason-text" dir="auto">{ formatted_text(explanation) }</p>
                 if let Some(demonstration) = self.textbook_demonstration() {
                     { demonstration_button(session, demonstration, "button") }
                 }

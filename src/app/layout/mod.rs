@@ -125,9 +125,7 @@ impl App {
                 { projector::spotlight(screen) }
                 { self.playback_bar(state) }
                 { self.notices(state, notice) }
-                <p class="hidden" role="status" aria-live="polite">
-                    { &self.announcer.announcement }
-                </p>
+                { self.live_region.render() }
                 { dialogs }
                 if needs_consent { { self.consent_dialog() } } else { <div hidden=true /> }
                 if state.has_deferred { <GlossaryPopovers /> }

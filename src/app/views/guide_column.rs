@@ -8,7 +8,6 @@
 //! A narrow screen has no room for the table. While there are clients, it shows just the entries
 //! that the step is about, between the cluster and the panel.
 
-use kvorum_playground::view::Subject;
 use kvorum_render::format::decimals::Rem;
 use kvorum_render::format::sentences::brief;
 use kvorum_render::geometry::log_panel::{LogPanel, is_too_small_for_frame};
@@ -21,7 +20,7 @@ use crate::browser::{deferred, dom};
 use crate::cluster::area;
 use crate::cluster::log_list::cited_rows;
 use crate::features::course::guide::{self, GuideContent, LogTableNeeds};
-use crate::features::course::story::StoryPanel;
+use crate::features::course::story::{StoryPanel, needs_caption};
 use crate::model::AppState;
 use crate::model::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
@@ -49,7 +48,17 @@ impl App {
     /// What the guide needs from the log's panel. A demonstration's texts are short, so the panel
     /// fits below them even in a short window.
     pub(crate) fn table_needs(&self, state: &AppState) -> LogTableNeeds {
-        if state.shows_story() { LogTableNeeds::default() } else { self.guide.table_needs() }
+        if self.tells_of_clients(state) {
+            LogTableNeeds::default()
+        } else {
+            self.guide.table_needs()
+        }
+    }
+
+    /// Whether this is a demonstration with clients. A class or a second window has only the host's
+    /// captions and the clients to go by.
+    fn tells_of_clients(&self, state: &AppState) -> bool {
+        state.shows_story() || (state.is_mirror() && !self.view_cache.view.clients.is_empty())
     }
 
     pub(crate) fn guide_column(&self, state: &AppState) -> Html {
@@ -73,10 +82,8 @@ impl App {
         let ViewCache { view, beat, .. } = &self.view_cache;
         let Some(page) = view.story.clone() else { return Html::default() };
 
-        // Between the steps' moments and off the script, the page says nothing about the run.
-        // Nor does it explain what happens when the lecturer plays on from a moment.
-        let needs_caption = page.subject == Subject::default() || view.clock.playing;
-        let caption = needs_caption.then(|| brief(&state.with_client_name(beat.as_ref(), "You")));
+        let caption = needs_caption(&page, view.clock.playing)
+            .then(|| brief(&state.with_client_name(beat.as_ref(), "You")));
         let session = self.session().clone();
         html! { <StoryPanel {page} {caption} is_playing={view.clock.playing} {session} /> }
     }
@@ -101,7 +108,7 @@ impl App {
                     {needs}
                     {step}
                     is_collapsed={state.appearance.hides_log_table}
-                    is_discussed={needs.is_hands_on || is_about_entries || state.shows_story()}
+                    is_discussed={needs.is_hands_on || is_about_entries || self.tells_of_clients(state)}
                 />
                 { cited }
             </>

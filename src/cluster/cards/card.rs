@@ -301,9 +301,8 @@ pub(crate) fn Card(props: &Props) -> Html {
             // A card shows only some keys, so the digest lets screen reader users compare stores.
             <span
                 class="hidden"
-                translate="no"
             >
-                { node.digest.as_ref().map(|digest| format!("#{digest}")) }
+                { node.digest.as_ref().map(|digest| format!("store digest #{digest}")) }
             </span>
         </section>
     }

@@ -26,6 +26,7 @@ pub(crate) struct Props {
 }
 
 const NAME_POPOVER_ID: &str = "class-name";
+const WATCH_PROMPT: &str = "Now watch what happens.";
 
 /// A participant's panel, which shows the host's question if there is one, or else a caption.
 #[component]
@@ -83,19 +84,56 @@ fn answer_choices(question: &ClassQuestion, view: &ParticipantView, session: &Se
 /// Shows how the class voted. Any `feedback` on the participant's own choice replaces the general
 /// explanation.
 fn results(question: &ClassQuestion, choice: Option<u8>, feedback: Option<&str>) -> Html {
-    // A lesson doesn't know the correct answer until its step ends. Until then, the cluster view
-    // needs the space.
-    if question.is_of_lesson && question.right.is_none() {
-        return html! { <p>{ "Now watch what happens." }</p> };
+    if is_undecided(question) {
+        return html! { <p>{ WATCH_PROMPT }</p> };
     }
 
-    // The text is below the right answer, so it has to say which choice it's about.
+    let because = explanation(question, choice, feedback);
+    question::answers(&ClassQuestion { because, ..question.clone() }, choice, None)
+}
+
+/// What [`results`] shows, in sentences.
+pub(crate) fn results_text(question: &ClassQuestion, choice: Option<u8>) -> String {
+    if is_undecided(question) {
+        return WATCH_PROMPT.to_string();
+    }
+
+    let mut sentences = Vec::new();
+    if let Some(label) = question.right.and_then(|it| question.choices.get(usize::from(it))) {
+        sentences.push(format!("The answer is “{label}”."));
+    }
+
+    let feedback = choice.and_then(|choice| class_feedback(question, choice));
+    sentences.extend(explanation(question, choice, feedback.as_deref()));
+    sentences.extend(tally_text(question));
+    sentences.join(" ")
+}
+
+/// How many participants chose each answer, once the host has revealed that.
+pub(crate) fn tally_text(question: &ClassQuestion) -> Option<String> {
+    let counts = question.choices.iter().zip(question.tally.as_ref()?);
+    let sentences: Vec<String> =
+        counts.map(|(label, count)| format!("{count} chose “{label}”.")).collect();
+    Some(sentences.join(" "))
+}
+
+/// A lesson doesn't know the correct answer until its step ends. Until then, the cluster view needs
+/// the space.
+fn is_undecided(question: &ClassQuestion) -> bool {
+    question.is_of_lesson && question.right.is_none()
+}
+
+fn explanation(
+    question: &ClassQuestion,
+    choice: Option<u8>,
+    feedback: Option<&str>,
+) -> Option<String> {
+    // The text follows the right answer, so it has to say which choice it's about.
     let label = choice.and_then(|choice| question.choices.get(usize::from(choice)));
-    let because = match label.zip(feedback) {
+    match label.zip(feedback) {
         Some((label, feedback)) => Some(format!("Why not “{label}”? {feedback}")),
         None => question.because.clone(),
-    };
-    question::answers(&ClassQuestion { because, ..question.clone() }, choice, None)
+    }
 }
 
 fn status_and_name(view: &ParticipantView, session: &Session) -> Html {
@@ -123,6 +161,11 @@ fn status_text(view: &ParticipantView) -> &'static str {
 
 /// The host's caption, or a hint if there's no caption to show.
 fn caption(view: &ParticipantView) -> Html {
+    formatted_text(hint(view).unwrap_or(&view.host.sentence))
+}
+
+/// The text that takes the place of the host's caption, if any.
+pub(crate) fn hint(view: &ParticipantView) -> Option<&'static str> {
     let has_open_question = view.class.question.as_ref().is_some_and(is_open);
     let has_nothing_to_read = view.host.sentence.is_empty() && view.host.board.is_none();
 
@@ -136,9 +179,9 @@ fn caption(view: &ParticipantView) -> Html {
         _ if has_nothing_to_read && !view.is_window => {
             "The host's captions and questions will appear here."
         }
-        _ => return formatted_text(&view.host.sentence),
+        _ => return None,
     };
-    html! { { hint } }
+    Some(hint)
 }
 
 /// The row of buttons that a participant sees when there's no question to answer.

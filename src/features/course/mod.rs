@@ -9,7 +9,7 @@ pub(crate) mod contents;
 pub(crate) mod guide;
 pub(crate) mod homework;
 pub(crate) mod lesson;
-mod outcome;
+pub(crate) mod outcome;
 pub(crate) mod plan_homework;
 mod plans;
 mod practice_links;

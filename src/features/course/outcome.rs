@@ -28,11 +28,7 @@ pub(super) fn question_outcome(
             let has_moved_explanation = feedback.is_some() && question.because.is_some();
             let has_popover = has_moved_explanation || !outcome.events.is_empty();
 
-            // The lesson's reasons don't apply if none of its answers came true.
-            let has_right_answer = outcome.right.is_some();
-            let reason =
-                if has_right_answer { feedback.or(question.because.as_deref()) } else { None };
-
+            let reason = reason(question, outcome, feedback);
             let (before, after) =
                 verdict(question, prediction.chosen, outcome.right, feedback.is_some());
 
@@ -55,6 +51,31 @@ pub(super) fn question_outcome(
     };
 
     html! { <>{ chosen_answer(question, prediction) }<p>{ result }</p></> }
+}
+
+/// The verdict and its explanation as plain text, or `None` until the step has played.
+pub(crate) fn outcome_text(question: &Question) -> Option<String> {
+    let prediction = question.prediction.as_ref()?;
+    let outcome = prediction.outcome.as_ref()?;
+    let feedback = question.feedback.as_deref();
+
+    let (before, after) = verdict(question, prediction.chosen, outcome.right, feedback.is_some());
+    let explanation = match reason(question, outcome, feedback) {
+        Some(reason) => Some(reason.to_string()),
+        None => outcome.because.as_ref().map(|event| abridged(&event.plain)),
+    };
+
+    let sentences: Vec<String> = [Some(before), explanation, after].into_iter().flatten().collect();
+    Some(sentences.join(" "))
+}
+
+/// The lesson's own explanation, which doesn't apply if none of its answers came true.
+fn reason<'a>(
+    question: &'a Question,
+    outcome: &Outcome,
+    feedback: Option<&'a str>,
+) -> Option<&'a str> {
+    outcome.right.and(feedback.or(question.because.as_deref()))
 }
 
 /// Renders the answer that the student chose. Its number turns into a mark when the result is in.

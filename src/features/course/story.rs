@@ -1,6 +1,6 @@
 //! One step of a demonstration with clients, in the guide's panel.
 
-use kvorum_playground::view::StoryPage;
+use kvorum_playground::view::{StoryPage, Subject};
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::features::course::bar::on_keydown;
@@ -17,6 +17,12 @@ pub(crate) struct Props {
     pub(crate) caption: Option<String>,
     pub(crate) is_playing: bool,
     pub(crate) session: Session,
+}
+
+/// Whether the caption is shown below the page. Between the steps' moments and off the script, the
+/// page says nothing about the run. Nor does it explain what happens when the lecturer plays on.
+pub(crate) fn needs_caption(page: &StoryPage, is_playing: bool) -> bool {
+    page.subject == Subject::default() || is_playing
 }
 
 #[component]

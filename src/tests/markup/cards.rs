@@ -142,7 +142,7 @@ async fn a_card_shows_its_role_votes_term_and_digest() {
     assert_eq!(card.attribute("data-role"), Some("candidate"));
 
     let card_text = text(card);
-    for expected in ["Candidate", "2 of 5 votes", "term 4", "#a41f"] {
+    for expected in ["Candidate", "2 of 5 votes", "term 4", "store digest #a41f"] {
         assert!(card_text.contains(expected), "no {expected} in {card_text}");
     }
 }

@@ -1,6 +1,5 @@
 //! The app's logic and markup, without a browser.
 
-mod announcements;
 mod cards;
 mod checks;
 mod command_list;

@@ -3,6 +3,7 @@
 //! The browser is simulated, so these tests run natively and control the order in which responses
 //! arrive.
 
+mod announcements;
 mod autosave;
 mod blackboard;
 mod class;

@@ -10,16 +10,16 @@ use crate::ui::widgets::text::marked_text::problem_text;
 /// room for them. It's filled in by the view's renderer.
 pub(crate) const PANEL_CALLOUT_ID: &str = "panel-callout";
 
-/// The panel's content. Every kind of guide has the same parts, so that screen readers find the
-/// same regions.
+/// The panel's content. The text and the outcome aren't live regions, because the announcer reads
+/// them out in order with everything else (`app/runtime/announcer/narration.rs`).
 #[derive(Default)]
 pub(crate) struct GuideParts {
     pub(crate) title: String,
     /// The step counter (`.guide-step`) and the small buttons (`.guide-small`).
     pub(crate) beside_title: Html,
-    /// The main text, which screen readers announce.
+    /// The main text.
     pub(crate) text: Html,
-    /// The result, which screen readers announce too.
+    /// The result of a question, or a caption.
     pub(crate) outcome: Html,
     /// A problem, which is shown as an alert.
     pub(crate) problem: Option<String>,
@@ -51,13 +51,12 @@ pub(crate) fn guide_panel(
                 { parts.beside_title }
             </div>
             <div class="guide-said">
-                <div class="guide-text" role="status" dir="auto" tabindex="-1">{ parts.text }</div>
+                <div class="guide-text" dir="auto" tabindex="-1">{ parts.text }</div>
                 if kind == Some("lesson") {
                     <p id={PANEL_CALLOUT_ID} class="panel-callout" translate="no" />
                 }
                 <div
                     class="guide-outcome"
-                    role="status"
                 >
                     { parts.outcome }
                 </div>

@@ -17,7 +17,7 @@ pub(crate) fn action_note(session: &Session, note: &Note) -> Html {
 
     html! {
         <section class="stage-note" aria-label="Status message" hidden={note.text.is_empty()}>
-            <p role="status">{ formatted_text(&abridged(&note.text)) }</p>
+            <p>{ formatted_text(&abridged(&note.text)) }</p>
             { compare_button }
         </section>
     }

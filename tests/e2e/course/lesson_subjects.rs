@@ -15,7 +15,7 @@ const PROJECTOR: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
 const CHECK_STEP: &str = include_str!("lesson_subjects.js");
 
 /// The keys whose values a lesson's script has checked by the end of each step.
-fn keys_by_step(script: &str) -> Vec<Vec<&str>> {
+pub(super) fn keys_by_step(script: &str) -> Vec<Vec<&str>> {
     let mut steps: Vec<Vec<&str>> = Vec::new();
     for line in script.lines() {
         let words: Vec<&str> = line.split(' ').collect();
@@ -29,7 +29,7 @@ fn keys_by_step(script: &str) -> Vec<Vec<&str>> {
     steps
 }
 
-fn subject_as_json(step: &LessonStep, keys: &[&str]) -> Value {
+pub(super) fn subject_as_json(step: &LessonStep, keys: &[&str]) -> Value {
     let subject = step.subject();
     let clients: Vec<String> = step.client_names().iter().map(ToString::to_string).collect();
     let nodes: Vec<u32> = subject.nodes.iter().map(|node| node.0).collect();
@@ -48,7 +48,11 @@ fn subject_as_json(step: &LessonStep, keys: &[&str]) -> Value {
 }
 
 /// Plays through the open lesson or demonstration, and lists the problems of its steps.
-async fn problems_in(page: &Page, name: &str, subjects: &[Value]) -> Outcome<Vec<String>> {
+pub(super) async fn problems_in(
+    page: &Page,
+    name: &str,
+    subjects: &[Value],
+) -> Outcome<Vec<String>> {
     let mut problems = Vec::new();
     for (number, subject) in (1..).zip(subjects) {
         let script = format!("return (\n{CHECK_STEP})({number}, {subject})");
@@ -90,7 +94,7 @@ async fn the_subject_of_every_step_is_visible_uncovered_and_whole_on_a_phone() -
 }
 
 /// Runs a demonstration natively to find out which of its steps cite an entry.
-fn subjects_of(demonstration: Demonstration) -> Vec<Value> {
+pub(super) fn subjects_of(demonstration: Demonstration) -> Vec<Value> {
     let mut playground = Playground::new(5, 42);
     demonstrations::start(&mut playground, demonstration).unwrap();
 

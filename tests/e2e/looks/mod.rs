@@ -1,6 +1,7 @@
 //! How the page looks, and whether everybody can use it.
 
 mod access;
+mod announcements;
 pub(crate) mod axe;
 mod badges;
 mod font;

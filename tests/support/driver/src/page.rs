@@ -27,6 +27,11 @@ static WAIT_TIMEOUT: LazyLock<Duration> = LazyLock::new(|| {
 });
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// JavaScript for the page's text. It leaves out the last announcement for screen readers, which
+/// repeats a caption and can outlast it.
+const VISIBLE_TEXT: &str = "document.body.innerText
+    .replace(document.getElementById('announcements')?.innerText.trim() ?? '', '')";
+
 /// JavaScript functions that find elements by role and name, and prepare clicks on them.
 pub(crate) const ACCESSIBILITY_HELPERS: &str = include_str!("accessibility.js");
 
@@ -314,15 +319,17 @@ impl Page {
 
     /// Waits until `text` is visible anywhere in the running app.
     pub async fn wait_for_text(&self, text: &str) -> WebDriverResult<()> {
-        let is_shown =
-            "text => document.querySelector('body:not([data-starting])')?.innerText.includes(text)";
-        self.wait_for_js(&format!("the text {text:?}"), is_shown, &[json!(text)]).await.map(drop)
+        let is_shown = format!(
+            "text => document.querySelector('body:not([data-starting])')
+                && {VISIBLE_TEXT}.includes(text)"
+        );
+        self.wait_for_js(&format!("the text {text:?}"), &is_shown, &[json!(text)]).await.map(drop)
     }
 
     /// Waits until `text` is no longer visible anywhere on the page.
     pub async fn wait_until_text_gone(&self, text: &str) -> WebDriverResult<()> {
-        let is_gone = "text => !document.body.innerText.includes(text)";
-        self.wait_for_js(&format!("an end of the text {text:?}"), is_gone, &[json!(text)])
+        let is_gone = format!("text => !{VISIBLE_TEXT}.includes(text)");
+        self.wait_for_js(&format!("an end of the text {text:?}"), &is_gone, &[json!(text)])
             .await
             .map(drop)
     }
