@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use kvorum_course::{CourseFile, check_challenge};
+use kvorum_course::{CourseFile, check_challenge, check_lesson};
 use kvorum_script::Runner;
 
 use crate::files::{documents, read};
@@ -30,11 +30,13 @@ fn every_example_script_in_the_manual_passes() {
     assert!(count >= 5, "Found only {count} scripts. Check that their blocks are marked `kvorum`.");
 }
 
-/// Asserts that a lesson has steps, or that a challenge can be solved.
+/// Asserts that a lesson has no mistakes, or that a challenge can be solved.
 fn assert_valid_course_file(document: &str, text: &str) {
     match CourseFile::parse(text) {
-        Ok(CourseFile::Lesson(lesson)) => {
-            assert!(!lesson.steps.is_empty(), "Add a step to this lesson in {document}:\n{text}");
+        Ok(CourseFile::Lesson(_)) => {
+            if let Err(mistakes) = check_lesson(text) {
+                panic!("Fix this lesson in {document}: {mistakes}\n{text}");
+            }
         }
         Ok(CourseFile::Challenge(challenge)) => {
             if let Err(error) = check_challenge(&challenge) {

@@ -30,8 +30,8 @@
 //!
 //! [`Player`] takes a student through a lesson step by step, while [`LessonTranscript`] runs it all
 //! at once. Each [`Choice`] can explain a wrong answer to the lesson's questions, and [`Quiz`] keeps
-//! score. A [`Walkthrough`] is a walkthrough, which is a lesson that a teacher can edit. Its steps
-//! are captured by a [`WalkthroughRecorder`].
+//! score. [`check_lesson`] finds the mistakes in a lesson's file. A [`Walkthrough`] is a lesson in
+//! the form that a teacher can edit, and a [`WalkthroughRecorder`] captures its steps.
 //!
 //! # Challenges and homework
 //!
@@ -159,6 +159,9 @@ pub use crate::homework::{
 };
 pub use crate::lecture_plans::{LECTURE_PLANS, LecturePart, LecturePlan};
 pub use crate::lesson::caption::{Caption, Outcome, Prediction, Question, StepProblem};
+pub use crate::lesson::check::{
+    LessonMistake, LessonMistakes, check_lesson, check_lesson_in, check_steps,
+};
 pub use crate::lesson::feedback::class_feedback;
 pub use crate::lesson::player::Player;
 pub use crate::lesson::practice_worksheet::{PracticeWorksheet, WorksheetProblem, WorksheetTable};

@@ -9,6 +9,7 @@ use kvorum_raft::SimulationVersion;
 use kvorum_script::recording::{Instant, Recording, RunPosition};
 use kvorum_script::{Answers, Claim, UnmetExpectation};
 use kvorum_sim::check::Metric;
+use kvorum_sim::cluster::Cluster;
 
 /// The most events that the app replays while the user waits. They take about a second.
 pub(super) const MAX_REPLAY_EVENTS: u64 = 300_000;
@@ -93,6 +94,10 @@ impl RecordingReplay {
     /// Checks whether `claim` holds at the current position. The error describes the actual state.
     pub(super) fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
         claim.check(&mut self.playback.run, self.answers.of_last_asker())
+    }
+
+    pub(super) fn cluster(&self) -> &Cluster {
+        self.playback.run.cluster()
     }
 
     pub(super) fn count(&self, metric: Metric) -> u64 {

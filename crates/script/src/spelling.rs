@@ -3,7 +3,7 @@
 /// Returns the word in `words` that's most similar to `found`, if any is close enough. Up to a
 /// third of a word's characters may be wrong, missing, extra, or swapped. Words of one or two
 /// characters may differ only in case.
-pub fn closest_spelling(found: &str, words: &[&'static str]) -> Option<&'static str> {
+pub fn closest_spelling<'a>(found: &str, words: &[&'a str]) -> Option<&'a str> {
     let lowercase = found.to_lowercase();
     let distance = |word: &str| strsim::osa_distance(&lowercase, &word.to_lowercase());
 

@@ -59,7 +59,7 @@ pub(super) fn selected_view(
                 view_cache.other_branch.as_ref(),
             );
         }
-        ViewMode::Data => data_view(state, view_cache, session),
+        ViewMode::Data => data_view(state, view_cache, subject, session),
         ViewMode::Logs => logs_view(state, view_cache, subject, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <ClientsView handles={handles.clone()} {feed} /> },
@@ -90,15 +90,21 @@ pub(super) fn selected_view(
 }
 
 /// Renders the *Data* view, a table of every key's value on every node.
-fn data_view(state: &AppState, view_cache: &ViewCache, session: Session) -> Html {
+fn data_view(
+    state: &AppState,
+    view_cache: &ViewCache,
+    subject: &Subject,
+    session: Session,
+) -> Html {
     let ViewCache { view, nodes, .. } = view_cache;
 
     // A node is cut off if its side of a partition is too small to form a quorum.
     let minority_sides = view.sides.iter().filter(|side| side.len() < view.summary.quorum);
     let cut_off: Vec<_> = minority_sides.flatten().copied().collect();
-    let highlighted_key = state.main_view.key.clone();
+    let marked_key = state.main_view.key.clone();
+    let discussed_keys = subject.keys.clone();
 
-    html! { <DataView {session} nodes={nodes.clone()} {cut_off} marked_key={highlighted_key} /> }
+    html! { <DataView {session} nodes={nodes.clone()} {cut_off} {marked_key} {discussed_keys} /> }
 }
 
 /// Renders the *Logs* view, which shows either the cluster's logs or the blackboard, where users

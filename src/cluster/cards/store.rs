@@ -90,6 +90,7 @@ fn key_row(
     html! {
         <li
             data-latest={row.is_latest.then_some("")}
+            data-discussed={row.is_discussed.then_some("")}
             data-in-memory={row.is_waiting_in_memory.then_some("")}
         >
             <span

@@ -28,6 +28,7 @@ use crate::features::course::answer_files::{
     is_gradebooks_assignment, read_submission_files, send_to_gradebook,
 };
 use crate::features::course::homework::state::HomeworkEvent;
+use crate::features::course::walkthrough::mistakes::mistakes_notice;
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::module_runs;
 use crate::features::runs::{logs, modules};
@@ -261,10 +262,12 @@ fn open_trace(session: &Session, text: &str) {
 }
 
 fn open_lesson_or_challenge(session: &Session, text: &str) {
+    if !CourseFile::is_challenge(text) {
+        return stored::open_file(session, text);
+    }
     match CourseFile::parse(text) {
-        Ok(CourseFile::Lesson(lesson)) => stored::open_file(session, text, lesson),
         Ok(challenge) => session.send(GuideRequest::BeginFile(challenge.into(), 1)),
-        Err(error) => session.show_error(&error),
+        Err(error) => session.send(mistakes_notice(&error.into())),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Records, edits, and shares walkthroughs, which the course crate calls talks.
+//! Records, edits, and shares a teacher's own lessons.
 
 use std::rc::Rc;
 
@@ -73,7 +73,7 @@ impl AppState {
     fn record_current_run(&mut self, id: Slug) -> Result<(), String> {
         let starts_from_checkpoint = self.playground.base().is_some();
         if starts_from_checkpoint {
-            return Err("The beginning of this run has been discarded. Record a new walkthrough \
+            return Err("The beginning of this run has been discarded. Record a new lesson \
                 instead."
                 .to_string());
         }
@@ -88,7 +88,7 @@ impl AppState {
         new_recorder: impl FnOnce(&mut Playground) -> Result<WalkthroughRecorder, String>,
     ) -> Result<(), String> {
         if self.observation().is_some() {
-            return Err("Walkthroughs only work with a simulated cluster.".to_string());
+            return Err("You can only record a lesson on a simulated cluster.".to_string());
         }
 
         self.cancel_upcoming();
@@ -109,7 +109,7 @@ impl AppState {
     /// Stops recording and opens the walkthrough in the editor. On failure, recording continues.
     fn finish_recording(&mut self) -> Result<(), String> {
         let Activity::Recording(recorder) = &mut self.activity else {
-            return Err("You aren't recording a walkthrough.".to_string());
+            return Err("You aren't recording a lesson.".to_string());
         };
         let walkthrough = recorder.finish(&self.playground)?;
 

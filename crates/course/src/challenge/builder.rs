@@ -290,7 +290,7 @@ impl Draft {
     /// because the teacher filled in a form and wouldn't recognize a line number.
     fn parse_file(&self) -> Result<Challenge, DraftError> {
         let text = self.file_text();
-        Challenge::parse(&text).map_err(|error| match error {
+        Challenge::parse(&text).map_err(|error| match error.into_first() {
             CourseError::Mistake(mistake) => {
                 let line = text.lines().nth(mistake.line - 1).unwrap_or_default();
                 let quote = line.chars().take(MAX_QUOTED_CHARS).collect();

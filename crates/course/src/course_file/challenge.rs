@@ -13,8 +13,11 @@ use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::course_file::directives::Directive;
+use crate::course_file::error::Errors;
+use crate::course_file::header::{Header, parse_header};
 use crate::course_file::lesson::{Heading, Slug};
-use crate::course_file::{CourseError, CourseFile, Header, Line, NumberedLines, parse_header};
+use crate::course_file::lines::{ANY_CLUSTER, Line, Lines};
+use crate::course_file::{CourseError, CourseFile};
 use crate::playthrough::RecordingReplay;
 
 /// The most events that a setup script may simulate, which is less than a second of work.
@@ -223,19 +226,19 @@ impl Challenge {
 
 /// Assembles a challenge from a file's lines. The commands above `#solution` are its setup, and
 /// those below are its solution.
-pub(super) fn parse_challenge(
-    text: &str,
-    lines: NumberedLines<'_>,
-) -> Result<Challenge, CourseError> {
-    let (Header { heading, cluster_config }, body) = parse_header(text, lines)?;
-    let mut challenge = Challenge::new(text, heading, cluster_config);
+pub(super) fn parse_challenge(text: &str, lines: Lines<'_>, errors: &mut Errors) -> Challenge {
+    let (Header { heading, cluster }, body) = parse_header(text, lines.numbered, errors);
+    if let Some(line) = cluster.filter(|line| line.simulation_version.is_some()) {
+        let reason = "a challenge always uses the newest simulation version, so remove `behavior`";
+        errors.add_misplaced(line.number, reason);
+    }
+    let mut challenge = Challenge::new(text, heading, cluster.map_or(ANY_CLUSTER, |it| it.config));
 
     let mut in_solution = false;
     for (number, line) in body {
-        let misplaced = |reason| CourseError::Misplaced(number, reason);
         match line {
             Line::Command(command, _) if !is_allowed_in_challenge(&command) => {
-                return Err(misplaced("a challenge can't have this command here"));
+                errors.add_misplaced(number, "a challenge can't have this command here");
             }
             Line::Command(command, source) if in_solution => {
                 challenge.solution.push_line(number, source);
@@ -244,17 +247,24 @@ pub(super) fn parse_challenge(
             Line::Command(_, source) => challenge.set_up.push_line(number, source),
             Line::Directive(Directive::Solution) if !in_solution => in_solution = true,
             Line::Directive(Directive::Challenge) => {}
-            Line::Directive(directive) => challenge.add_directive(directive).map_err(misplaced)?,
+            Line::Directive(directive) => {
+                if let Err(reason) = challenge.add_directive(directive) {
+                    errors.add_misplaced(number, reason);
+                }
+            }
         }
     }
 
-    if challenge.goals.is_empty() {
-        return Err(CourseError::Lacks("`#goal`"));
+    // One of the lines with an error may have been meant as the goal or the task.
+    if errors.is_empty() {
+        if challenge.goals.is_empty() {
+            errors.add(CourseError::Lacks("`#goal`"));
+        }
+        if challenge.task.is_empty() {
+            errors.add(CourseError::Lacks("task: a line that begins with `#:`"));
+        }
     }
-    if challenge.task.is_empty() {
-        return Err(CourseError::Lacks("task: a line that begins with `#:`"));
-    }
-    Ok(challenge)
+    challenge
 }
 
 /// Whether a challenge's setup or solution may contain this command.

@@ -9,10 +9,10 @@
 //!
 //! # Adding a directive
 //!
-//! 1. Add the directive to `DIRECTIVES`, and handle it in the lesson parser in `mod.rs`, or in
+//! 1. Add the directive to `DIRECTIVES`, and handle it in the lesson parser in `steps.rs`, or in
 //!    `challenge.rs` if it's for challenges.
 //! 2. Update this crate's `walkthrough/mod.rs` so that the directive is preserved when a teacher
-//!    edits and saves a walkthrough.
+//!    edits and saves a lesson.
 //! 3. Add it to the table of directives in `docs/reference/lessons.md`. A test checks that every
 //!    directive is listed there.
 
@@ -135,7 +135,8 @@ pub(crate) fn parse_directive(line: &str) -> Result<Option<Directive>, Mistake> 
     }
 
     let Some(comment) = line.trim_start().strip_prefix('#') else { return Ok(None) };
-    if let Some(text) = comment.strip_prefix(':').map(str::trim) {
+    // Chinese and Japanese keyboards type a full-width colon.
+    if let Some(text) = comment.strip_prefix([':', '：']).map(str::trim) {
         let sentence = parse_prose(text).map_err(|mistake| shift_column(mistake, line, text))?;
         return Ok(Some(Directive::Sentence(sentence)));
     }
@@ -210,10 +211,11 @@ fn parse_prose(text: &str) -> Result<String, Mistake> {
 }
 
 fn parse_show(text: &str) -> Result<Directive, Mistake> {
-    let show = Show::parse(text)?;
     // The length limit for prose applies here too.
-    parse_prose(text)?;
-    Ok(Directive::Show(show))
+    if !text.is_empty() {
+        parse_prose(text)?;
+    }
+    Show::parse(text).map(Directive::Show)
 }
 
 fn parse_slug(text: &str) -> Result<Slug, Mistake> {

@@ -4,9 +4,11 @@ use std::fmt;
 
 use kvorum_playground::Input;
 use kvorum_playground::view::Subject;
+use kvorum_raft::SimulationVersion;
 use kvorum_raft::store::ClientId;
 use kvorum_script::Claim;
 use kvorum_sim::cluster::{ActorName, Cluster, ClusterConfig};
+use kvorum_sim::program::engine;
 use serde::{Deserialize, Serialize};
 
 use crate::course_file::subject::{Show, guess_subject};
@@ -26,6 +28,11 @@ impl Slug {
         let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let has_valid_length = (1..=Self::MAX_LEN).contains(&text.len());
         (has_valid_length && text.chars().all(is_allowed)).then(|| Self(text.to_string()))
+    }
+
+    /// Stands in for an ID or a chapter that's missing or malformed.
+    pub(super) fn placeholder() -> Self {
+        Self("-".to_string())
     }
 
     pub fn as_str(&self) -> &str {
@@ -79,6 +86,10 @@ pub struct Heading {
 pub struct Lesson {
     pub heading: Heading,
     pub cluster_config: ClusterConfig,
+    /// The lesson always runs with this version, so that an upgrade can't make its captions false.
+    pub simulation_version: SimulationVersion,
+    /// The commands above the first step, which have already run when the lesson opens.
+    pub setup: Vec<Input>,
     /// There is always at least one step.
     pub steps: Vec<LessonStep>,
 }
@@ -90,14 +101,29 @@ impl Lesson {
     pub fn parse(text: &str) -> Result<Self, CourseError> {
         match CourseFile::parse(text)? {
             CourseFile::Lesson(lesson) => Ok(lesson),
-            CourseFile::Challenge(_) => Err(CourseError::Lacks("steps: it is a challenge")),
+            CourseFile::Challenge(_) => Err(CourseError::IS_CHALLENGE),
         }
     }
 
-    /// Whether any step loads a program into the nodes, which requires an engine to run it.
+    /// The simulation version of a file whose `cluster` line doesn't name one. Such files were
+    /// written for version 4, so this must not follow the newest version.
+    pub(crate) fn unstated_version() -> SimulationVersion {
+        SimulationVersion::numbered(4).unwrap_or_default()
+    }
+
+    /// The inputs of the setup and of every step, in order.
+    pub(crate) fn inputs(&self) -> impl Iterator<Item = &Input> {
+        self.setup.iter().chain(self.steps.iter().flat_map(|step| &step.inputs))
+    }
+
+    /// Whether the lesson loads a program into the nodes, which requires an engine to run it.
     pub fn has_program(&self) -> bool {
-        let mut inputs = self.steps.iter().flat_map(|step| &step.inputs);
-        inputs.any(|input| matches!(input, Input::Follow(command) if command.is_program()))
+        self.inputs().any(|input| matches!(input, Input::Follow(command) if command.is_program()))
+    }
+
+    /// Whether the lesson can't run yet, because it has a program and no engine is installed.
+    pub fn needs_engine(&self) -> bool {
+        engine().is_none() && self.has_program()
     }
 }
 

@@ -1,12 +1,12 @@
 //! The [`Subject`] of a lesson's step: the parts of the cluster view that its caption is about.
 //!
-//! A step states its subject with `#show`. Lessons and walkthroughs that were saved before that
-//! directive existed don't have it, so their subjects are guessed from the words of each caption.
+//! A step states its subject with `#show`. Without that directive, the subject is guessed from
+//! the words of the caption.
 
 use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_script::{Mistake, closest_spelling};
-use kvorum_sim::cluster::ActorName;
+use kvorum_script::{Command, Mistake, closest_spelling, parse_command};
+use kvorum_sim::cluster::{Action, ActorName};
 
 use crate::course_file::directives::{expected, shift_column};
 
@@ -33,7 +33,7 @@ pub(super) fn guess_subject(caption: &str) -> Subject {
 /// A `#show` directive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Show {
-    /// The text after `#show`, which the walkthrough editor writes back unchanged.
+    /// The text after `#show`, which the lesson editor writes back unchanged.
     pub(crate) text: String,
     pub(super) subject: Subject,
     /// The clients to highlight. Only a cluster knows their IDs, so `subject` doesn't have them.
@@ -41,8 +41,10 @@ pub struct Show {
 }
 
 /// The words that can start an item, which are suggested when one is misspelled.
-const KEYWORDS: [&str; 9] =
-    ["entry", "entries", "client", "clients", "lease", "members", "progress", "history", "basics"];
+const KEYWORDS: [&str; 11] = [
+    "entry", "entries", "client", "clients", "key", "keys", "lease", "members", "progress",
+    "history", "basics",
+];
 
 impl Show {
     /// Parses a list such as `n1 n3, entries 2-3 on n1, AppendEntries from n3, clients Ada Bob`.
@@ -79,6 +81,13 @@ impl<'a> Parser<'a> {
             subject.nodes.extend(self.nodes()?);
         } else if self.accept("entry") || self.accept("entries") {
             self.entries(&mut subject.entries)?;
+        } else if self.accept("key") {
+            subject.keys.push(self.key()?);
+        } else if self.accept("keys") {
+            subject.keys.push(self.key()?);
+            while !self.is_at_end_of_item() {
+                subject.keys.push(self.key()?);
+            }
         } else if self.accept("clients") {
             client_names.extend(self.client_names()?);
         } else if self.accept("client") {
@@ -155,6 +164,28 @@ impl<'a> Parser<'a> {
         self.parse("a client's name such as Ada", |word| ActorName::new(word).ok())
     }
 
+    /// Parses a key. As in a command, it needs quotes if it contains a space, and here also if it
+    /// contains a comma.
+    fn key(&mut self) -> Result<String, Mistake> {
+        let rest = self.rest;
+        let separators = rest.match_indices(|c: char| c == ',' || c.is_whitespace());
+        let mut candidates = separators.map(|(end, _)| &rest[..end]).chain([rest]);
+
+        // A quoted key ends at the first separator at which the script's parser drops its quotes.
+        let is_quoted = rest.starts_with(['"', '\'', '`', '“', '”', '„', '«', '»', '‘', '‚']);
+        let written = if is_quoted {
+            candidates.find(|text| parse_key(text).is_some_and(|key| key != *text))
+        } else {
+            candidates.next()
+        };
+
+        let Some((written, key)) = written.and_then(|text| Some((text, parse_key(text)?))) else {
+            return Err(self.mistake(if is_quoted { "a closing quote" } else { "a key" }));
+        };
+        self.rest = rest[written.len()..].trim_start();
+        Ok(key)
+    }
+
     fn is_at_end_of_item(&self) -> bool {
         matches!(self.peek(), "" | ",")
     }
@@ -198,7 +229,8 @@ impl<'a> Parser<'a> {
     /// Builds the error for a word that can't start an item, suggesting a similar one if possible.
     fn unknown_item(&self) -> Mistake {
         let expectation = "a node, `entry`, `entries`, a message such as `AppendEntries`, \
-            `client`, `clients`, `lease`, `members`, `progress`, `history`, or `basics`";
+            `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or \
+            `basics`";
         let known: Vec<&'static str> =
             KEYWORDS.into_iter().chain(MessageKind::ALL.map(MessageKind::name)).collect();
         Mistake {
@@ -208,9 +240,20 @@ impl<'a> Parser<'a> {
     }
 }
 
+/// Reads a key exactly as a command does.
+fn parse_key(text: &str) -> Option<String> {
+    match parse_command(&format!("get {text}")).ok()?? {
+        Command::Act { action: Action::Request { operation, .. }, .. } => {
+            Some(operation.key()?.as_str().to_string())
+        }
+        _ => None,
+    }
+}
+
 /// Parses a log index such as `2`, or an inclusive range such as `2-4`. Indexes start at 1.
 fn parse_index_range(word: &str) -> Option<(u64, u64)> {
-    let (first, last) = word.split_once('-').unwrap_or((word, word));
+    // Word processors turn the hyphen into a dash.
+    let (first, last) = word.split_once(['-', '–']).unwrap_or((word, word));
     let first: u64 = first.parse().ok()?;
     let last: u64 = last.parse().ok()?;
     (1..=last).contains(&first).then_some((first, last))

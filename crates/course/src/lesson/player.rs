@@ -13,12 +13,13 @@ use std::collections::BTreeMap;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::{Check, JobProgress};
 use kvorum_playground::{Input, Playground, RunId, Spot};
-use kvorum_sim::cluster::ClusterConfig;
 
 use crate::catalog::is_story;
 use crate::course_file::lesson::{Heading, Lesson, LessonStep};
 use crate::lesson::caption::{Caption, Prediction, Question, StepProblem};
-use crate::lesson::full_speed::{begins_with_idle_time, fast_forward, is_waiting, resume_if_story};
+use crate::lesson::full_speed::{
+    begins_with_idle_time, fast_forward, is_waiting, resume_if_story, set_up,
+};
 use crate::lesson::outcome::find_outcome;
 
 /// Autoplay shows each caption for this long, plus `READING_TIME_PER_CHAR` for each character.
@@ -57,13 +58,18 @@ pub struct Player {
 }
 
 impl Player {
-    /// Starts a new run in the playground, and begins the lesson's first step.
+    /// Starts a new run in the playground, runs the lesson's setup, and begins its first step.
     pub fn begin(lesson: Lesson, playground: &mut Playground) -> Self {
-        let ClusterConfig { nodes, seed } = lesson.cluster_config;
-        // Neither input can be rejected.
-        let _ = playground.apply(Input::Restart { nodes, seed });
-        let _ = playground.apply(Input::Pause);
+        let setup_result = set_up(&lesson, playground);
+        Self::after_setup(lesson, setup_result, playground)
+    }
 
+    /// Begins the first step. If the setup has failed, that step reports why instead of running.
+    pub(super) fn after_setup(
+        lesson: Lesson,
+        setup_result: Result<(), String>,
+        playground: &mut Playground,
+    ) -> Self {
         let mut player = Self {
             lesson,
             run: playground.run_id(),
@@ -78,8 +84,13 @@ impl Player {
             predictions: BTreeMap::new(),
             known_violations: 0,
         };
-        player.begin_step(playground);
-        player.skip_story_setup(playground);
+        if let Err(reason) = setup_result {
+            player.step_starts.push(playground.spot());
+            player.fail_step(reason);
+        } else {
+            player.begin_step(playground);
+            player.skip_story_setup(playground);
+        }
         player
     }
 

@@ -1,19 +1,17 @@
-//! Runs a whole lesson at once, and keeps what each step shows. Worksheets, slides, pictures, the
-//! walkthrough editor, and `kvorum run` all use this.
+//! Runs a whole lesson at once, and keeps what each step shows. Worksheets, slides, pictures, and
+//! the lesson editor all use this.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::operation_history::Operations;
 use kvorum_playground::history::stale_reads::StaleReads;
-use kvorum_playground::view::{ClusterViewFacts, MessageContent, View, reply_label};
+use kvorum_playground::view::{ClusterViewFacts, FailedCheck, MessageContent, View, reply_label};
 use kvorum_playground::{Exportable, Playground, ViewSource};
 
 use crate::course_file::lesson::Lesson;
 use crate::lesson::caption::{Caption, StepProblem};
+use crate::lesson::full_speed::{MAX_PAUSES, set_up};
 use crate::lesson::player::Player;
 use crate::lesson::summary::{LoggedEvent, summarize};
-
-/// How many times a step is resumed before giving up. Each violated property pauses it once.
-const MAX_PAUSES: usize = 20;
 
 /// The result of running a lesson at full speed, up to its end or its first problem. Unlike the
 /// [`Player`] that it drives, it needs no user and leaves every question unanswered.
@@ -31,19 +29,27 @@ pub struct PlayedStep {
     pub question_view: Option<(View, ClusterViewFacts)>,
     /// The clients' operations at that same moment.
     pub question_history: Option<ClientHistory>,
+    /// The consistency checks that have just failed at that same moment.
+    pub question_failed_checks: Vec<FailedCheck>,
     /// The index of the choice that came true.
     pub right_choice: Option<usize>,
     /// The cluster at the step's end.
     pub view: View,
     pub facts: ClusterViewFacts,
+    /// The clients' operations at the step's end.
+    pub history: ClientHistory,
+    /// The consistency checks that have just failed at the step's end.
+    pub failed_checks: Vec<FailedCheck>,
     /// The simulated times at which the visible part of the step starts and ends.
     pub span: (Time, Time),
     /// The step's events, in a few sentences.
     pub summary: String,
+    /// The step's events, without minor details.
+    pub(crate) events: Vec<LoggedEvent>,
 }
 
 /// The contents of the *Clients* view at one moment.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ClientHistory {
     pub operations: Operations,
     pub stale_reads: StaleReads,
@@ -72,18 +78,18 @@ impl LessonTranscript {
 
     /// Runs the lesson in `playground`, replacing its current run.
     pub fn run_in(lesson: &Lesson, playground: &mut Playground) -> Self {
-        let mut player = Player::begin(lesson.clone(), playground);
+        let setup_result = set_up(lesson, playground);
+        let mut first_line = next_log_line(playground).unwrap_or_default();
+        let mut player = Player::after_setup(lesson.clone(), setup_result, playground);
+
         let mut steps = Vec::new();
-        let mut first_line = 0;
         for _ in &lesson.steps {
             match run_step(&mut player, playground, first_line) {
                 Ok(step) => steps.push(step),
                 Err(reason) => return Self { steps, problem: Some(reason) },
             }
 
-            // The next step's summary starts after the last line that's in the event log now.
-            let last_sentence = playground.sentences(0).next_back();
-            first_line = last_sentence.map_or(first_line, |sentence| sentence.id + 1);
+            first_line = next_log_line(playground).unwrap_or(first_line);
             player.next(playground);
         }
         Self { steps, problem: None }
@@ -103,6 +109,11 @@ impl LessonTranscript {
     }
 }
 
+/// The ID after the last line in the event log, which is where the next step's summary starts.
+fn next_log_line(playground: &Playground) -> Option<u64> {
+    playground.sentences(0).next_back().map(|sentence| sentence.id + 1)
+}
+
 /// Runs the current step to its end, and captures what it shows. `first_line` is the ID of the
 /// step's first line in the event log.
 fn run_step(
@@ -112,6 +123,7 @@ fn run_step(
 ) -> Result<PlayedStep, String> {
     let question_view = player.asks().then(|| (playground.view(), slide_facts(playground)));
     let question_history = player.asks().then(|| ClientHistory::of(playground));
+    let question_failed_checks = playground.failed_checks();
     player.answer(None, playground);
     let started_at = playground.now();
 
@@ -123,10 +135,19 @@ fn run_step(
         lines.map(LoggedEvent::new).filter(|event| event.sentence.at >= started_at).collect();
     let summary = summarize(&events);
 
-    let view = playground.view();
-    let facts = slide_facts(playground);
-    let span = (started_at, playground.now());
-    Ok(PlayedStep { question_view, question_history, right_choice, view, facts, span, summary })
+    Ok(PlayedStep {
+        question_view,
+        question_history,
+        question_failed_checks,
+        right_choice,
+        view: playground.view(),
+        facts: slide_facts(playground),
+        history: ClientHistory::of(playground),
+        failed_checks: playground.failed_checks(),
+        span: (started_at, playground.now()),
+        summary,
+        events,
+    })
 }
 
 /// Runs the current step's waits at full speed, continuing past violations, and returns the final

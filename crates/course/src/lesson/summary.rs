@@ -18,10 +18,10 @@ use kvorum_sim::cluster::{BlockedOn, FactKind, Fault, Topic};
 const MAX_OPENING_SENTENCES: usize = 2;
 
 /// A copy of a line of the event log, with the structured fact behind it if there is one.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(crate) struct LoggedEvent {
     pub(crate) sentence: Sentence,
-    fact: Option<FactKind>,
+    pub(crate) fact: Option<FactKind>,
 }
 
 impl LoggedEvent {

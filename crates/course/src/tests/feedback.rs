@@ -48,9 +48,11 @@ fn misplaced_feedback_is_reported_with_its_line() {
         (format!("{question}#because So.\n"), 10),
         (format!("{question}heal\n"), 10),
     ] {
-        let error = Lesson::parse(&format!("{HEAD}cluster 3\n{lines}#feedback No.\n")).unwrap_err();
+        let text = format!("{HEAD}cluster 3\n{lines}#feedback No.\n{question}");
+        let error = Lesson::parse(&text).unwrap_err();
         let reason = "a choice can have one `#feedback`, which must come right below it";
-        assert_eq!(error.to_string(), format!("line {number}, column 1: {reason}"));
+        let expected = format!("line {number}, column 1: {reason}");
+        assert_eq!(error.to_string().lines().last(), Some(expected.as_str()));
     }
 }
 

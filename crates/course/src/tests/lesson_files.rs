@@ -15,13 +15,12 @@ fn a_misplaced_line_is_rejected_with_its_line_number() {
     let cluster_first = "the `cluster` line must come before the other commands";
     let only_once = "this line can appear only once";
     for (lines, number, reason) in [
-        ("cluster 3\nkill n1\n#: a\n", 6, "a command must come below its step's caption"),
         ("kill n1\ncluster 3\n#: a\n", 5, cluster_first),
-        ("#: a\nheal\n", 6, cluster_first),
+        ("#: a\nheal\ncluster 3\n", 6, cluster_first),
         (
             "cluster 3\n#: a\nat 1s heal\n",
             7,
-            "a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`",
+            "a lesson can't have `at`, `curl` or `help`: use `wait`, `set` and `get`",
         ),
         ("cluster 3\n#: a\nheal\ncluster 3\n", 8, only_once),
         ("cluster 3\n#id t\n#: a\n", 6, only_once),
@@ -54,7 +53,7 @@ fn an_incomplete_question_is_rejected() {
 
 #[test]
 fn a_lesson_needs_a_cluster_and_a_step() {
-    assert_eq!(parse_error("#: a\n"), "it has no `cluster` line");
+    assert_eq!(parse_error("#: a\n"), "it has no `cluster` line, such as `cluster 3 seed 7`");
     assert_eq!(parse_error("cluster 3\n"), "it has no step: a line that begins with `#:`");
 }
 

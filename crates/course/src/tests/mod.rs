@@ -5,6 +5,7 @@
 
 mod builder;
 mod challenges;
+mod check;
 mod counterexamples;
 mod feedback;
 mod grading;
@@ -15,6 +16,7 @@ mod player;
 mod predictions;
 mod quiz;
 mod resting_pictures;
+mod setup;
 mod store_chapter;
 mod stories;
 mod subjects;

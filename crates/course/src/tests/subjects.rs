@@ -70,6 +70,14 @@ fn a_step_highlights_the_named_clients_that_exist() {
 }
 
 #[test]
+fn a_key_is_written_as_in_a_command() {
+    let text = lesson("#: A\n#show key job/1,n1, keys n2 \"a, b\" 'c d' “é”, key it's");
+
+    assert_eq!(subjects(&text)[0].keys, ["job/1", "n2", "a, b", "c d", "é", "it's"]);
+    assert_eq!(subjects(&text)[0].nodes, [NodeId(1)]);
+}
+
+#[test]
 fn only_a_step_without_the_directive_is_searched_for_keywords() {
     let step = "#: Your lease on n2, not n3x: members, nextIndex.";
 
@@ -138,15 +146,18 @@ fn a_malformed_show_directive_is_reported_with_its_column() {
         "clients",
         "client Ada Bob",
         "clients Ada 2",
+        "key",
+        "key a b",
+        "keys a \"b",
     ];
 
     let errors = arguments.map(|argument| error(format!("#: A\n#show {argument}").trim_end()));
 
     expect![[r#"
-        line 7, column 6: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `lease`, `members`, `progress`, `history`, or `basics`, but reached the end of the line
-        line 7, column 10: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `lease`, `members`, `progress`, `history`, or `basics`, but reached the end of the line
-        line 7, column 11: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `lease`, `members`, `progress`, `history`, or `basics`, found `leese`; did you mean `lease`?
-        line 7, column 7: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `lease`, `members`, `progress`, `history`, or `basics`, found `AppendEntry`; did you mean `AppendEntries`?
+        line 7, column 6: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or `basics`, but reached the end of the line
+        line 7, column 10: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or `basics`, but reached the end of the line
+        line 7, column 11: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or `basics`, found `leese`; did you mean `lease`?
+        line 7, column 7: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or `basics`, found `AppendEntry`; did you mean `AppendEntries`?
         line 7, column 10: expected a comma or the end of the line, found `client`
         line 7, column 13: expected a log index such as 2, or a range such as 2-4, found `0`
         line 7, column 15: expected a log index such as 2, or a range such as 2-4, found `3-2`
@@ -156,7 +167,10 @@ fn a_malformed_show_directive_is_reported_with_its_column() {
         line 7, column 16: expected at most one kind of message in a step, found `PreVote`
         line 7, column 14: expected a client's name such as Ada, but reached the end of the line
         line 7, column 18: expected a comma or the end of the line, found `Bob`
-        line 7, column 19: expected a client's name such as Ada, found `2`"#]].assert_eq(&errors.join("\n"));
+        line 7, column 19: expected a client's name such as Ada, found `2`
+        line 7, column 10: expected a key, but reached the end of the line
+        line 7, column 13: expected a comma or the end of the line, found `b`
+        line 7, column 14: expected a closing quote, found `"b`"#]].assert_eq(&errors.join("\n"));
 }
 
 #[test]

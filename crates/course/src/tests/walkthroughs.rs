@@ -193,6 +193,14 @@ fn converting_an_existing_run_gives_the_same_walkthrough_as_recording_it() {
 }
 
 #[test]
+fn a_named_clients_request_is_recorded_without_waiting_for_its_response() {
+    let (walkthrough, _) = record(1, &["client Ada add", "as Ada set a 1"]);
+
+    let commands = &walkthrough.steps[2].commands;
+    assert!(commands.contains(&"as Ada set a 1 &".to_string()), "{walkthrough}");
+}
+
+#[test]
 fn the_error_for_a_step_that_cannot_run_names_the_step() {
     let text = format!("{HEAD}cluster 3\n#: a\nkill n1\n#: b\nrestart n1\n");
     let mut walkthrough = Walkthrough::parse(&text).unwrap();
@@ -291,13 +299,15 @@ fn a_script_with_captions_but_no_title_is_reported_as_an_incomplete_lesson() {
     let text = "cluster 3\n#: Three nodes.\nwait leader\n";
 
     assert!(CourseFile::is_meant(text));
-    expect!["it has no title: a first line such as `# Stale read`"]
-        .assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
+    expect![[r#"
+        it has no title: a first line such as `# Stale read`
+        it has no `#id`: below the title and the summary, write lines such as `#id my-lesson` and `#chapter mine`
+        it has no `#chapter`: below the title and the summary, write lines such as `#id my-lesson` and `#chapter mine`"#]].assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
 }
 
 #[test]
 fn the_error_for_an_unknown_directive_lists_the_valid_ones() {
-    let error = Lesson::parse(&format!("{HEAD}#caption a\n")).unwrap_err();
+    let error = Lesson::parse(&format!("{HEAD}#caption a\ncluster 3\n#: a\n")).unwrap_err();
 
     expect!["line 5, column 1: expected a lesson directive: #:, #id, #chapter, #seeds, #note, #predict, #choice, #feedback, #because, #show, #challenge, #goal, #allow, #forbid, #limit, #within, #hint, #solution, #after (a comment needs a space after `#`), found `#caption`"].assert_eq(&error.to_string());
 }
@@ -318,7 +328,7 @@ fn version_1_storage_can_be_read_and_updated() {
 fn a_link_yields_its_walkthrough_unless_it_is_truncated_or_of_another_kind() {
     let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
     assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
-    expect!["This walkthrough link is damaged. Check that you copied all of it."]
+    expect!["This lesson link is damaged. Check that you copied all of it."]
         .assert_eq(walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err());
     assert_eq!(walkthrough_from_link("#run=1.AAAA"), None);
 }

@@ -19,10 +19,10 @@ pub fn walkthrough_from_link(text: &str) -> Option<Result<String, &'static str>>
         Ok(lesson) => Ok(lesson),
         Err(UnpackError::NoMark) => return None,
         Err(UnpackError::Version(_)) => {
-            Err("You need a newer version of Kvorum to open this walkthrough.")
+            Err("You need a newer version of Kvorum to open this lesson.")
         }
         Err(UnpackError::TooLong | UnpackError::Damaged) => {
-            Err("This walkthrough link is damaged. Check that you copied all of it.")
+            Err("This lesson link is damaged. Check that you copied all of it.")
         }
     })
 }

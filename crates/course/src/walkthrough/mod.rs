@@ -1,8 +1,8 @@
-//! Walkthroughs, which are lessons that teachers record and edit themselves.
+//! The lessons that teachers record and edit themselves.
 //!
-//! A walkthrough is stored and shared as an ordinary lesson file, and [`Walkthrough`] is the
-//! editable form of that file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files
-//! in the browser, and `link.rs` packs one into a link.
+//! They're stored and shared as ordinary lesson files, and [`Walkthrough`] is the editable form of
+//! such a file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files in the
+//! browser, and `link.rs` packs one into a link.
 
 pub(crate) mod link;
 pub(crate) mod recorder;
@@ -11,17 +11,16 @@ pub(crate) mod storage;
 use std::fmt;
 
 use kvorum_playground::tidy;
+use kvorum_raft::SimulationVersion;
 use kvorum_script::{Claim, parse_line};
 use kvorum_sim::cluster::ClusterConfig;
 
-use crate::course_file::directives::MAX_TEXT_CHARS;
+use crate::course_file::directives::{MAX_TEXT_CHARS, parse_directive};
 use crate::course_file::lesson::{Choice, Lesson, Slug};
-use crate::course_file::{CourseError, step_script_lines};
+use crate::course_file::steps::LessonLines;
+use crate::course_file::{BLANK, CourseError, parse_draft};
 
-/// The placeholder for a required text that is still empty.
-const BLANK: &str = "…";
-
-/// A walkthrough that's being edited. Its texts are kept exactly as typed, and are only cleaned up
+/// A lesson that's being edited. Its texts are kept exactly as typed, and are only cleaned up
 /// when `Display` writes the lesson file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Walkthrough {
@@ -29,10 +28,13 @@ pub struct Walkthrough {
     pub title: String,
     /// The takeaways, one per line.
     pub takeaways: String,
+    /// The script lines above the first step, including plain comments.
+    pub setup: Vec<String>,
     pub steps: Vec<WalkthroughStep>,
     about: String,
     chapter: String,
     cluster_config: ClusterConfig,
+    simulation_version: SimulationVersion,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -75,53 +77,60 @@ impl WalkthroughChoice {
 }
 
 impl Walkthrough {
-    /// Creates a walkthrough that has no steps yet.
+    /// Creates a lesson that uses the newest simulation version and has no steps yet.
     pub fn new(id: Slug, cluster_config: ClusterConfig) -> Self {
         Self {
             id,
-            title: "My walkthrough".to_string(),
+            title: "My lesson".to_string(),
             takeaways: String::new(),
+            setup: Vec::new(),
             steps: Vec::new(),
             about: String::new(),
-            chapter: "talks".to_string(),
+            chapter: "mine".to_string(),
             cluster_config,
+            simulation_version: SimulationVersion::NEWEST,
         }
     }
 
     /// Parses a lesson's file for editing.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
-        let Lesson { heading, cluster_config, steps } = Lesson::parse(text)?;
+        let Lesson { heading, cluster_config, simulation_version, steps, .. } =
+            Lesson::parse(text)?;
 
         // A `Lesson` doesn't keep the text of its commands.
-        let steps =
-            steps.into_iter().zip(step_script_lines(text)?).map(|(step, lines)| WalkthroughStep {
-                caption: step.sentence,
-                notes: step.notes.join("\n"),
-                question: step.choices.map(|choices| WalkthroughQuestion {
-                    choices: choices.into_iter().map(WalkthroughChoice::from_parsed).collect(),
-                    explanation: step.because.unwrap_or_default(),
-                }),
-                show: step.show.map(|show| show.text),
-                commands: lines.into_iter().map(String::from).collect(),
-            });
+        let (draft, _) = parse_draft(text)?;
+        let mut script_lines = script_lines(text, &draft.lines).into_iter();
+        let setup = script_lines.next().unwrap_or_default();
+        let steps = steps.into_iter().zip(script_lines).map(|(step, commands)| WalkthroughStep {
+            caption: step.sentence,
+            notes: step.notes.join("\n"),
+            question: step.choices.map(|choices| WalkthroughQuestion {
+                choices: choices.into_iter().map(WalkthroughChoice::from_parsed).collect(),
+                explanation: step.because.unwrap_or_default(),
+            }),
+            show: step.show.map(|show| show.text),
+            commands,
+        });
 
         Ok(Self {
             id: heading.id,
             title: heading.title,
             takeaways: heading.after.join("\n"),
+            setup,
             steps: steps.collect(),
             about: heading.about,
             chapter: heading.chapter.to_string(),
             cluster_config,
+            simulation_version,
         })
     }
 
-    /// Copies the walkthrough under a new ID, and marks its title as a copy.
+    /// Copies the lesson under a new ID, and marks its title as a copy.
     pub fn copy(&self, id: Slug) -> Self {
         Self { id, title: format!("{} (my copy)", self.title), ..self.clone() }
     }
 
-    /// Removes the teacher's notes, so that the walkthrough can be shared with students.
+    /// Removes the teacher's notes, so that the lesson can be shared with students.
     pub fn without_notes(mut self) -> Self {
         for step in &mut self.steps {
             step.notes.clear();
@@ -129,23 +138,32 @@ impl Walkthrough {
         self
     }
 
-    /// Converts the walkthrough to a lesson that can be run. Fails if it has no steps or is too
-    /// long.
+    /// Converts the lesson to the form that can be run. Fails if it has no steps or is too long.
     pub fn to_lesson(&self) -> Result<Lesson, CourseError> {
         Lesson::parse(&self.to_string())
     }
 
-    /// Whether both walkthroughs have the same cluster, commands, and claims, and so produce the
-    /// same run. Their wording may differ.
+    /// Whether the editor wrote `text` for this lesson. Older releases left out the version.
+    pub fn is_written_as(&self, text: &str) -> bool {
+        let written = self.to_string();
+        let version = format!(" behavior {}\n", self.simulation_version);
+        text == written || text == written.replacen(&version, "\n", 1)
+    }
+
+    /// Whether both lessons have the same cluster, commands, claims, and highlights, and so produce
+    /// the same run with the same mistakes. Their wording may differ.
     pub fn has_same_run_as(&self, other: &Self) -> bool {
         let claims = |step: &WalkthroughStep| {
             let choices = step.question.iter().flat_map(|question| &question.choices);
             choices.map(|choice| choice.claim.clone()).collect::<Vec<_>>()
         };
         let runs_alike = |(one, other): (&WalkthroughStep, &WalkthroughStep)| {
-            one.commands == other.commands && claims(one) == claims(other)
+            one.commands == other.commands && one.show == other.show && claims(one) == claims(other)
         };
-        (self.cluster_config, self.steps.len()) == (other.cluster_config, other.steps.len())
+        self.cluster_config == other.cluster_config
+            && self.simulation_version == other.simulation_version
+            && self.setup == other.setup
+            && self.steps.len() == other.steps.len()
             && self.steps.iter().zip(&other.steps).all(runs_alike)
     }
 }
@@ -195,6 +213,23 @@ impl WalkthroughQuestion {
     }
 }
 
+/// Returns the commands and plain comments of a lesson's setup, followed by those of each step.
+fn script_lines(text: &str, lines: &LessonLines) -> Vec<Vec<String>> {
+    let mut parts = vec![Vec::new(); 1 + lines.steps.len()];
+    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+        let step_number = lines.step_number_at(number);
+
+        // The comments above the first command may be private, so they aren't part of the setup.
+        let is_in_setup = lines.setup.first().is_some_and(|first| *first <= number);
+        // The `cluster` line belongs to the header, even if it's below the first caption.
+        let is_header = number == lines.cluster || (step_number == 0 && !is_in_setup);
+        if !is_header && !line.is_empty() && parse_directive(line) == Ok(None) {
+            parts[step_number].push(line.to_string());
+        }
+    }
+    parts
+}
+
 /// Fits `text` into one directive by joining its lines and truncating it. Returns `None` if it's
 /// blank.
 fn single_line(text: &str) -> Option<String> {
@@ -215,12 +250,26 @@ fn write_directive(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::R
 }
 
 impl fmt::Display for Walkthrough {
-    /// Writes the walkthrough as a lesson file.
+    /// Writes the lesson's file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { id, title, takeaways, steps, about, chapter, cluster_config } = self;
+        let Self {
+            id,
+            title,
+            takeaways,
+            setup,
+            steps,
+            about,
+            chapter,
+            cluster_config,
+            simulation_version,
+        } = self;
         let summary = single_line(about).map(|about| format!(" {about}")).unwrap_or_default();
         writeln!(f, "# {}\n#{summary}\n#id {id}\n#chapter {chapter}", required_line(title))?;
-        writeln!(f, "cluster {} seed {}", cluster_config.nodes, cluster_config.seed)?;
+        let ClusterConfig { nodes, seed } = cluster_config;
+        writeln!(f, "cluster {nodes} seed {seed} behavior {simulation_version}")?;
+        for command in setup {
+            writeln!(f, "{command}")?;
+        }
 
         for step in steps {
             write!(f, "\n{step}")?;

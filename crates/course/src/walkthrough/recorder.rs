@@ -1,10 +1,10 @@
-//! Turns what a teacher does in the cluster view into the steps of a walkthrough.
+//! Turns what a teacher does in the cluster view into the steps of a lesson.
 //!
 //! The run already records every action, so the recorder has nothing to do while the teacher acts,
 //! and *Undo* needs no special handling. When the teacher finishes, the run is replayed. The
 //! actions of one instant become a step, which lasts until the last event that says something new.
 //!
-//! The idle time before the next action stays in the walkthrough as a `wait`, because otherwise the
+//! The idle time before the next action stays in the lesson as a `wait`, because otherwise the
 //! next election could have a different winner. The player skips over that time.
 
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::director::raft_description;
 use kvorum_playground::{Input, LogLine, Playground, RunId};
 use kvorum_script::recording::{RunPosition, TimedAction};
-use kvorum_sim::cluster::{Action, ClusterConfig, Topic};
+use kvorum_sim::cluster::{Action, Topic};
 
 use crate::course_file::MAX_TOTAL_WAIT;
 use crate::course_file::lesson::Slug;
@@ -61,7 +61,10 @@ struct Episode {
 impl WalkthroughRecorder {
     /// Starts a new walkthrough that includes everything done so far in the playground's run.
     pub fn from_run(id: Slug, playground: &Playground) -> Self {
-        let walkthrough = Walkthrough::new(id, playground.recording().cluster_config);
+        let walkthrough = Walkthrough {
+            simulation_version: playground.simulation_version(),
+            ..Walkthrough::new(id, playground.recording().cluster_config)
+        };
         Self {
             walkthrough,
             run: playground.run_id(),
@@ -78,13 +81,14 @@ impl WalkthroughRecorder {
         playground: &mut Playground,
     ) -> Result<Self, String> {
         walkthrough.steps.truncate(kept_steps);
-        if walkthrough.steps.is_empty() {
-            let ClusterConfig { nodes, seed } = walkthrough.cluster_config;
-            playground.apply(Input::Restart { nodes, seed }).map_err(|error| error.to_string())?;
-        } else {
-            let lesson = walkthrough.to_lesson().map_err(|error| error.to_string())?;
-            LessonTranscript::run_in(&lesson, playground).into_all_steps()?;
+
+        // A lesson needs a step, but the cluster and the setup are needed even if none is kept.
+        let mut kept = walkthrough.clone();
+        if kept.steps.is_empty() {
+            kept.steps.push(WalkthroughStep::default());
         }
+        let lesson = kept.to_lesson().map_err(|error| error.to_string())?;
+        LessonTranscript::run_in(&lesson, playground).into_all_steps()?;
 
         let start = playground.spot().position;
         let earlier_actions = playground.recording().actions.clone();
@@ -103,6 +107,7 @@ impl WalkthroughRecorder {
         let restored = playground.recording();
         if kept_steps == 0 {
             walkthrough.cluster_config = restored.cluster_config;
+            walkthrough.simulation_version = playground.simulation_version();
         }
 
         // Find where the kept steps end in a temporary playground, to leave the restored run alone.
@@ -148,7 +153,7 @@ impl WalkthroughRecorder {
         }
         if end.instant.events > MAX_REPLAY_EVENTS || end.instant.at > Time::ZERO + MAX_TOTAL_WAIT {
             return Err(format!(
-                "This run is too long for a walkthrough. The limit is {MAX_TOTAL_WAIT} of cluster \
+                "This run is too long for a lesson. The limit is {MAX_TOTAL_WAIT} of cluster \
                  time and {MAX_REPLAY_EVENTS} events. Rewind the run, or record on a new cluster."
             ));
         }
@@ -166,7 +171,7 @@ impl WalkthroughRecorder {
         // Make sure that the result is a valid lesson, which also enforces the size limits.
         walkthrough
             .to_lesson()
-            .map_err(|error| format!("Couldn't create the walkthrough because {error}."))?;
+            .map_err(|error| format!("Couldn't create the lesson because {error}."))?;
         Ok(walkthrough)
     }
 

@@ -1,8 +1,9 @@
 //! Fills the rows of a card. Each row shows a key, its applied value, and any newer value that's
 //! waiting in the node's log.
 //!
-//! All cards show the same keys in the same rows, so that people can compare them. The keys of
-//! manual requests come first. `fill_free_rows` chooses the rest.
+//! All cards show the same keys in the same rows, so that people can compare them. The keys that
+//! a lesson's step is about and those of manual requests come first. `fill_free_rows` chooses the
+//! rest.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::projection::keys::CardKeys;
@@ -59,6 +60,8 @@ pub struct KeyRow {
     pub staleness: Staleness,
     /// Whether the last manual request was about this key.
     pub is_latest: bool,
+    /// Whether a lesson's step is about this key.
+    pub is_discussed: bool,
     /// The key's last unapplied entry, as `((index, term), value)`. The value is `None` for a
     /// delete. A write whose condition will fail doesn't count.
     pub waiting: Option<((u64, u64), Option<String>)>,
@@ -139,9 +142,25 @@ pub fn store_rows(
 
     let latest_key = requested.recent.latest().map(Key::to_string);
     let mut keys: Vec<String> = requested.recent.in_rows(max_rows).map(Key::to_string).collect();
+    add_discussed_keys(&mut keys, &requested.discussed, max_rows);
     fill_free_rows(&mut keys, &stores, committed, max_rows);
 
     stores.iter().map(|store| store.rows(&keys, latest_key.as_ref(), committed)).collect()
+}
+
+/// Gives each discussed key a row, as far as they fit. If no row is free, it takes the last one
+/// that has another key, so that the remaining rows stay in place.
+fn add_discussed_keys(keys: &mut Vec<String>, discussed: &[String], max_rows: usize) {
+    for key in discussed {
+        if keys.contains(key) {
+            continue;
+        }
+        if keys.len() < max_rows {
+            keys.push(key.clone());
+        } else if let Some(row) = keys.iter_mut().rfind(|other| !discussed.contains(other)) {
+            row.clone_from(key);
+        }
+    }
 }
 
 /// Adds the most interesting keys until there are `max_rows`, and sorts the added ones.
@@ -317,6 +336,7 @@ impl<'a> NodeStore<'a> {
             absence,
             staleness,
             is_latest,
+            is_discussed: self.requested.discussed.iter().any(|discussed| discussed == key),
             waiting: waiting.map(|(entry, value)| (entry, value.map(readable))),
             is_waiting_in_memory,
         }

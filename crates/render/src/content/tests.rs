@@ -538,3 +538,20 @@ fn a_leader_that_only_needs_a_write_is_not_called_blocked_on_a_small_card() {
     assert_eq!(view.cuts, []);
     assert_eq!(short_blocked_words(&view.nodes[0].blocked.as_ref().unwrap().on), "waiting");
 }
+
+#[test]
+fn a_discussed_key_gets_a_highlighted_row_even_if_later_requests_were_about_other_keys() {
+    let mut run = Run::with_leader_n1(1);
+    for line in ["set a 1", "set b 2", "set c 3"] {
+        run.complete_request(line);
+    }
+    let view = run.0.view();
+    let mut keys = run.0.card_keys().unwrap();
+    keys.discussed = vec!["a".to_string()];
+
+    let cards = store_rows(&[&view.nodes[0]], view.committed.as_ref(), &keys, 2);
+
+    let rows = cards[0].rows.iter();
+    let rows: Vec<_> = rows.map(|it| (&*it.key, it.applied.as_deref(), it.is_discussed)).collect();
+    assert_eq!(rows, [("c", Some("3"), false), ("a", Some("1"), true)]);
+}

@@ -36,6 +36,11 @@ impl Claim {
         self.command.is_none().then(|| self.text == RIGHT)
     }
 
+    /// The `expect` command that checks the claim, or `None` for a [fixed](Self::fixed) claim.
+    pub fn command(&self) -> Option<&Command> {
+        self.command.as_ref()
+    }
+
     /// Parses the text after `expect`. An error's column is counted from the claim's first word.
     pub fn parse(text: &str) -> Result<Self, Mistake> {
         // The claim's author didn't write the prefix, so errors must not count it or suggest it.

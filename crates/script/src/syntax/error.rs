@@ -153,17 +153,32 @@ fn suggest_correction(
     }
 
     candidates.extend(as_client_command(line));
+    candidates.extend(with_other_client_prefix(line));
 
     let corrected_line = candidates.into_iter().find(|candidate| is_valid_line(candidate));
     corrected_line.or(similar_word.map(str::to_string))
 }
 
+/// A word such as `S1` or `lader` is more likely to be an attempt at a node than a client's name.
+fn looks_like_name(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && word.chars().all(char::is_alphabetic)
+}
+
+/// Rewrites `client Ada set k v` or `Ada set k v` as `as Ada set k v`, and `as Ada kill` or
+/// `Ada kill` as `client Ada kill`.
+fn with_other_client_prefix(line: &str) -> Vec<String> {
+    match line.trim().split_once(' ') {
+        Some(("client", rest)) => vec![format!("as {rest}")],
+        Some(("as", rest)) => vec![format!("client {rest}")],
+        Some((name, rest)) if looks_like_name(name) => {
+            vec![format!("as {name} {rest}"), format!("client {name} {rest}")]
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// Rewrites `pause Ada` or `add client Ada` in the word order of the `client` command.
 fn as_client_command(line: &str) -> Option<String> {
-    // A word such as `S1` or `lader` is more likely to be an attempt at a node.
-    let looks_like_name =
-        |word: &str| word.starts_with(char::is_uppercase) && word.chars().all(char::is_alphabetic);
-
     match line.split_whitespace().collect::<Vec<_>>()[..] {
         [verb, "client", name] => Some(format!("client {name} {verb}")),
         [verb, name] if looks_like_name(name) => Some(format!("client {name} {verb}")),

@@ -121,11 +121,12 @@ fn is_asking(content: Option<&GuideContent>) -> bool {
     matches!(content, Some(GuideContent::Lesson(caption, _)) if caption.asks())
 }
 
-/// Removes any walkthrough other than the starting `lesson` from the URL, and tells the app if the
-/// lesson is part of the student's assignment.
+/// Removes any other lesson than the starting `lesson` from the URL, checks its file if that's
+/// still to be done, and tells the app if the lesson is part of the student's assignment.
 #[inline(never)]
 pub(crate) fn on_guide_started(session: &Session, lesson: Option<&Lesson>) {
     stored::remove_other_from_url(lesson);
+    stored::check_waiting_file(session, lesson);
     if lesson.is_some_and(|lesson| assignment_terms(&lesson.heading.id).is_assigned) {
         session.send(GuideRequest::IsAssigned);
     }

@@ -1,9 +1,11 @@
-//! The dialog in which a teacher arranges a walkthrough's steps and writes their captions, notes,
+//! The dialog in which a teacher arranges a lesson's steps and writes their captions, notes,
 //! and questions. Every change is saved right away.
 
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, Lesson, LessonTranscript, Walkthrough, WalkthroughStep};
+use kvorum_course::{
+    CourseFile, Lesson, LessonMistake, LessonTranscript, Walkthrough, WalkthroughStep, check_steps,
+};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
@@ -54,6 +56,7 @@ struct Editor {
 struct Preview {
     version: Rc<Walkthrough>,
     steps: Vec<StepPreview>,
+    mistakes: Vec<LessonMistake>,
 }
 
 impl Editor {
@@ -118,15 +121,24 @@ impl Editor {
         }
     }
 
+    fn mistakes(&self) -> &[LessonMistake] {
+        match &self.preview {
+            Some(preview) => &preview.mistakes,
+            None => &[],
+        }
+    }
+
     /// Returns the first problem that the teacher should know about before presenting.
     fn problem(&self) -> Option<String> {
         if let Some(rejection) = &self.rejection {
             return Some(rejection.clone());
         }
 
-        let has_failed = |preview: &StepPreview| matches!(preview, StepPreview::Failed(_));
-        if let Some(index) = self.step_previews().iter().position(has_failed) {
-            return Some(format!("Step {} can't be run.", index + 1));
+        if let Some(mistake) = self.mistakes().first() {
+            return Some(match mistake.step {
+                Some(step) => format!("Step {step} has a mistake."),
+                None => sentence(&mistake.message),
+            });
         }
 
         let index =
@@ -155,26 +167,19 @@ impl Editor {
         }
 
         let steps = preview_steps(&lesson);
-        self.preview = Some(Preview { version: Rc::clone(walkthrough), steps });
+        let mistakes = check_steps(&lesson).err().map(|mistakes| mistakes.0).unwrap_or_default();
+        self.preview = Some(Preview { version: Rc::clone(walkthrough), steps, mistakes });
     }
 }
 
 /// Runs a lesson and returns a preview of each step, up to and including any that can't run.
 fn preview_steps(lesson: &Lesson) -> Vec<StepPreview> {
     let LessonTranscript { steps, problem } = LessonTranscript::run(lesson);
-    let previews = steps.into_iter().map(|step| {
-        if step.has_no_right_choice() {
-            StepPreview::Failed("None of the answers match what happens.".into())
-        } else {
-            StepPreview::Succeeded {
-                picture: AttrValue::from(thumbnail(&[step.view])),
-                summary: step.summary.into(),
-            }
-        }
+    let previews = steps.into_iter().map(|step| StepPreview::Succeeded {
+        picture: AttrValue::from(thumbnail(&[step.view])),
+        summary: step.summary.into(),
     });
-
-    let failure = problem.map(|problem| StepPreview::Failed(sentence(&problem).into()));
-    previews.chain(failure).collect()
+    previews.chain(problem.map(|_| StepPreview::Failed)).collect()
 }
 
 /// The dialog that edits the most recently saved walkthrough.
@@ -224,12 +229,12 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
         <Dialog
             class="dialog wide talk"
             id="talk-title"
-            title="Edit walkthrough"
+            title="Edit lesson"
             opening={props.opening}
             on_close={close_callback(&props.session)}
         >
             if let Some(walkthrough) = walkthrough {
-                { form(walkthrough, editor.step_previews(), &on_edit, &on_record) }
+                { form(walkthrough, editor.step_previews(), editor.mistakes(), &on_edit, &on_record) }
                 <div class="dialog-foot">
                     { problem_alert(editor.problem().as_deref()) }
                     { delete_button(props.session.clone(), Rc::clone(walkthrough)) }
@@ -245,6 +250,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
 fn form(
     walkthrough: &Walkthrough,
     previews: &[StepPreview],
+    mistakes: &[LessonMistake],
     on_edit: &Callback<Edit>,
     on_record: &Callback<usize>,
 ) -> Html {
@@ -260,6 +266,8 @@ fn form(
         matches!(previews.get(step_count - 1), Some(StepPreview::Succeeded { .. }));
 
     let steps = walkthrough.steps.iter().enumerate().map(|(index, step)| {
+        let in_step = mistakes.iter().filter(|mistake| mistake.step == Some(index + 1));
+        let mistakes: Vec<String> = in_step.map(|mistake| sentence(&mistake.message)).collect();
         html! {
             <StepEditor
                 key={index}
@@ -267,6 +275,7 @@ fn form(
                 is_last={index + 1 == step_count}
                 step={step.clone()}
                 preview={previews.get(index).cloned()}
+                {mistakes}
                 on_edit={on_edit.clone()}
                 on_record={on_record.clone()}
             />
@@ -276,7 +285,10 @@ fn form(
 
     html! {
         <div class="stack">
-            { text_area("Walkthrough title".into(), &walkthrough.title, on_title) }
+            { text_area("Lesson title".into(), &walkthrough.title, on_title) }
+            <p class="quiet" hidden={walkthrough.setup.is_empty()}>
+                { "Setup commands run before step 1. To change them, edit the lesson's file." }
+            </p>
             <ol role="list" class="talk-steps lined-list">{ for steps }</ol>
             <div class="row">
                 <button
@@ -290,8 +302,8 @@ fn form(
             </div>
             { text_area(takeaways_label.into(), &walkthrough.takeaways, on_takeaways) }
             <p class="quiet">
-                { "This walkthrough is saved in your browser and listed under Lessons. To keep a \
-                   backup, click “Share…” and save it as a file." }
+                { "This lesson is saved in your browser and listed under Lessons. To keep a \
+                   backup, click “Share…”, include your private notes, and save it as a file." }
             </p>
         </div>
     }

@@ -42,8 +42,8 @@ pub(crate) fn WalkthroughChapter(props: &Props) -> Html {
     });
 
     html! {
-        <section class="chapter" aria-label="Your walkthroughs" hidden={walkthroughs.is_empty()}>
-            <h3>{ "Your walkthroughs" }</h3>
+        <section class="chapter" aria-label="Your lessons" hidden={walkthroughs.is_empty()}>
+            <h3>{ "Your lessons" }</h3>
             <ul role="list">{ for items }</ul>
         </section>
     }
@@ -125,19 +125,19 @@ pub(crate) fn WalkthroughTools(props: &Props) -> Html {
         html! { <option key={index} selected={index == 0}>{ title }</option> }
     });
     let record_new = menu_item(
-        "Record a walkthrough",
+        "Record a lesson",
         "Record your actions on a new cluster, then add captions.",
         on_click(&props.on_request, GuideRequest::Walkthrough(WalkthroughRequest::RecordNew)),
     );
     let record_run = menu_item(
-        "Turn this run into a walkthrough",
+        "Turn this run into a lesson",
         "Start with everything you've done so far.",
         on_click(&props.on_request, GuideRequest::Walkthrough(WalkthroughRequest::RecordRun)),
     );
 
     html! {
         <section class="homework-menu" aria-labelledby="talks-title">
-            <h3 id="talks-title">{ "Create a walkthrough" }</h3>
+            <h3 id="talks-title">{ "Write a lesson" }</h3>
             <div class="homework-items">{ record_new }{ record_run }</div>
             <div class="talk-copy">
                 <select ref={select} aria-label="Lesson to copy">{ for options }</select>

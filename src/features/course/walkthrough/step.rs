@@ -1,4 +1,4 @@
-//! The fields and buttons for one step in the walkthrough editor.
+//! The fields and buttons for one step in the lesson editor.
 
 use kvorum_course::{
     MAX_TEXT_CHARS, Walkthrough, WalkthroughChoice, WalkthroughQuestion, WalkthroughStep,
@@ -22,8 +22,8 @@ pub(super) enum StepPreview {
         picture: AttrValue,
         summary: AttrValue,
     },
-    /// The step can't run, or none of its answers come true. Holds the reason.
-    Failed(AttrValue),
+    /// The step can't run. Its mistakes say why.
+    Failed,
 }
 
 #[derive(Properties, PartialEq)]
@@ -33,6 +33,8 @@ pub(super) struct Props {
     pub(super) step: WalkthroughStep,
     /// `None` if the walkthrough couldn't be run up to this step.
     pub(super) preview: Option<StepPreview>,
+    /// A sentence for each mistake in the step.
+    pub(super) mistakes: Vec<String>,
     pub(super) on_edit: Callback<Edit>,
     /// Starts a new recording that keeps this many steps.
     pub(super) on_record: Callback<usize>,
@@ -111,20 +113,21 @@ pub(super) fn StepEditor(props: &Props) -> Html {
     }
 }
 
-/// Says what happens in the step or why it fails. A summary that repeats the caption is hidden.
+/// Says what's wrong with the step, or else what happens in it. A summary that repeats the caption
+/// is hidden.
 fn preview_text(props: &Props) -> Html {
+    if !props.mistakes.is_empty() {
+        let paragraph = |text: &String| html! { <p class="problem">{ formatted_text(text) }</p> };
+        return props.mistakes.iter().map(paragraph).collect();
+    }
+
     match &props.preview {
         Some(StepPreview::Succeeded { summary, .. }) => html! {
             <p class="quiet" hidden={*summary == props.step.caption.as_str()}>
                 { formatted_text(summary) }
             </p>
         },
-        Some(StepPreview::Failed(reason)) => html! {
-            <p class="problem">
-                { formatted_text(&format!("This step can't be run here. {reason}")) }
-            </p>
-        },
-        None => html! { <p hidden=true /> },
+        Some(StepPreview::Failed) | None => html! { <p hidden=true /> },
     }
 }
 

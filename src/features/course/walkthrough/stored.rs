@@ -4,8 +4,8 @@
 use std::cell::{OnceCell, RefCell};
 
 use kvorum_course::{
-    CourseFile, Entry, Lesson, LessonTranscript, Part, Slug, StoredWalkthroughs, WALKTHROUGH_MARK,
-    Walkthrough, walkthrough_fragment, walkthrough_from_link,
+    CourseFile, Entry, Lesson, Part, Slug, StoredWalkthroughs, WALKTHROUGH_MARK, Walkthrough,
+    check_lesson, walkthrough_fragment, walkthrough_from_link,
 };
 use kvorum_render::format::sentences::sentence;
 
@@ -13,6 +13,7 @@ use crate::browser::{opened_link, random, url};
 use crate::features::course::homework::student::stored::{
     assignment_links, first_valid_assignment,
 };
+use crate::features::course::walkthrough::mistakes::mistakes_notice;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::notice::{Notice, Offer};
@@ -23,9 +24,9 @@ const WALKTHROUGHS: StorageSpec<StoredWalkthroughs> = StorageSpec {
     storage_key: "kvorum-talks",
     to_text: StoredWalkthroughs::to_text,
     parse: StoredWalkthroughs::parse,
-    read_failure: "Your saved walkthroughs couldn't be read, so they've been set aside.",
+    read_failure: "Your saved lessons couldn't be read, so they've been set aside.",
     save_failure: "Your browser's storage is full or blocked. Before you close the page, use \
-        Share to save your walkthrough as a file.",
+        Share to save your lesson as a file.",
 };
 
 thread_local! {
@@ -35,6 +36,9 @@ thread_local! {
 
     /// The file of the walkthrough that was deleted last, until the user restores it.
     static LAST_DELETED: RefCell<Option<(Slug, String)>> = const { RefCell::new(None) };
+
+    /// The file that was opened last, while it waits for the JavaScript engine to be checked.
+    static UNCHECKED_FILE: RefCell<Option<(Lesson, String)>> = const { RefCell::new(None) };
 }
 
 /// Returns the handle to the saved walkthroughs. The whole app shares one handle, because it holds
@@ -76,7 +80,7 @@ pub(crate) fn save(session: &Session, walkthrough: &Walkthrough) {
 
     if let Some(conflicting) = conflicting {
         session.send(Notice::info(format!(
-            "You also edited this walkthrough in another tab. You can find that version under \
+            "You also edited this lesson in another tab. You can find that version under \
              Lessons as “{}”.",
             conflicting.title
         )));
@@ -98,7 +102,7 @@ pub(super) fn delete(session: &Session, walkthrough: &Walkthrough) {
 #[inline(never)]
 pub(crate) fn restore_deleted(session: &Session) {
     let Some((id, text)) = LAST_DELETED.take() else { return };
-    session.send(Notice::info("The walkthrough is back under Lessons."));
+    session.send(Notice::info("The lesson is back under Lessons."));
 
     // Another tab may have saved it again, in which case that version is the newer one.
     if saved_version(session, &id).is_none() {
@@ -110,19 +114,33 @@ pub(crate) fn new_id() -> Slug {
     Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits are valid in an ID")
 }
 
-/// Saves and starts a lesson that was parsed from a file's `text`. A step that can't run is
-/// reported, but the lesson still opens so that the teacher can fix it in the editor.
-pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
-    // Checking a lesson with a program takes the JavaScript engine, which may not be loaded yet.
-    let problem = if lesson.has_program() {
-        None
-    } else {
-        LessonTranscript::run(&lesson).into_all_steps().err()
-    };
+/// Saves and starts the lesson in a file's `text`, and lists its mistakes. As long as it can be
+/// parsed, it opens despite them, so that the teacher can see where it goes wrong.
+pub(crate) fn open_file(session: &Session, text: &str) {
+    let Ok(lesson) = Lesson::parse(text) else { return show_mistakes(session, text) };
 
-    start_lesson(session, save_file(session, text, lesson));
-    if let Some(problem) = problem {
-        session.show_error(&problem);
+    let lesson = save_file(session, text, lesson);
+    if lesson.needs_engine() {
+        UNCHECKED_FILE.set(Some((lesson.clone(), text.to_string())));
+        start_lesson(session, lesson);
+    } else {
+        start_lesson(session, lesson);
+        show_mistakes(session, text);
+    }
+}
+
+/// Lists the mistakes in the file of the `started` lesson, if it had to wait for the engine.
+pub(crate) fn check_waiting_file(session: &Session, started: Option<&Lesson>) {
+    if let Some((lesson, text)) = UNCHECKED_FILE.take()
+        && started == Some(&lesson)
+    {
+        show_mistakes(session, &text);
+    }
+}
+
+fn show_mistakes(session: &Session, text: &str) {
+    if let Err(mistakes) = check_lesson(text) {
+        session.send(mistakes_notice(&mistakes));
     }
 }
 
@@ -156,7 +174,7 @@ fn back_up_edited_version(session: &Session, replacement: &Walkthrough) {
     };
 
     // A file is saved verbatim, whereas the editor saves a walkthrough in its canonical form.
-    let was_edited = storage(session).get().texts().any(|text| text == previous.to_string());
+    let was_edited = storage(session).get().texts().any(|text| previous.is_written_as(text));
     if !was_edited {
         return;
     }
@@ -189,7 +207,7 @@ fn lesson_in_url(session: &Session, has_consent: bool) -> Option<Lesson> {
     let notice = match text.and_then(parse) {
         Ok(lesson) if has_consent || !lesson.has_program() => return Some(lesson),
         Ok(lesson) => Notice::info(
-            "This walkthrough runs a JavaScript program. The program can't access the network or \
+            "This lesson runs a JavaScript program. The program can't access the network or \
              your data.",
         )
         .with_title(lesson.heading.title)

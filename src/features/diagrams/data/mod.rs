@@ -29,6 +29,9 @@ pub(crate) struct Props {
     pub(crate) cut_off: Vec<NodeId>,
     /// The key that the user clicked, which is highlighted and scrolled into view.
     pub(crate) marked_key: Option<String>,
+    /// The keys that a lesson's step is about, which are marked in the same way.
+    #[prop_or_default]
+    pub(crate) discussed_keys: Vec<String>,
 }
 
 /// The page that's shown, and the way back to the first page.
@@ -131,6 +134,8 @@ fn key_table(props: &Props, table: &Table) -> Html {
     let node_ids: Rc<[NodeId]> = props.nodes.iter().map(|node| node.id).collect();
     let has_revisions = table.rows.iter().any(|row| row.revision.is_some());
     let rows = table.rows.iter().map(|row| {
+        let is_marked =
+            props.marked_key.as_ref() == Some(&row.key) || props.discussed_keys.contains(&row.key);
         html! {
             <DataRow
                 key={row.key.as_str()}
@@ -138,7 +143,7 @@ fn key_table(props: &Props, table: &Table) -> Html {
                 row={row.clone()}
                 nodes={Rc::clone(&node_ids)}
                 {has_revisions}
-                is_marked={props.marked_key.as_ref() == Some(&row.key)}
+                {is_marked}
             />
         }
     });
