@@ -6,7 +6,7 @@ use crate::folder::assert_contains_all;
 use crate::scratch::{json_with_status, run_with_status, write_file};
 
 /// The first five lines of a valid lesson.
-const HEADER: &str = "# A talk\n#\n#id talk\n#chapter mine\ncluster 3 seed 7\n";
+const HEADER: &str = "# A lesson\n#\n#id mine\n#chapter mine\ncluster 3 seed 7\n";
 
 /// Runs a lesson by its relative path, so that the output doesn't mention the temporary folder.
 fn run_lesson(name: &str, lesson: &str, status: i32) -> String {
@@ -22,6 +22,8 @@ fn a_lesson_without_a_title_fails() {
     expect![[r#"
         lesson-title.kvorum
           FAILED: lesson-title.kvorum: it has no title: a first line such as `# Stale read`
+          FAILED: lesson-title.kvorum: it has no `#id`: below the title and the summary, write lines such as `#id my-lesson` and `#chapter mine`
+          FAILED: lesson-title.kvorum: it has no `#chapter`: below the title and the summary, write lines such as `#id my-lesson` and `#chapter mine`
 
         0 passed, 1 failed
     "#]]
@@ -34,6 +36,7 @@ fn a_lesson_with_an_unknown_directive_fails() {
 
     expect![[r#"
         lesson-directive.kvorum
+          FAILED: lesson-directive.kvorum: it has no step: a line that begins with `#:`
           FAILED: lesson-directive.kvorum: line 6, column 1: expected a lesson directive: #:, #id, #chapter, #seeds, #note, #predict, #choice, #feedback, #because, #show, #challenge, #goal, #allow, #forbid, #limit, #within, #hint, #solution, #after (a comment needs a space after `#`), found `#caption`
 
         0 passed, 1 failed
@@ -50,22 +53,46 @@ fn a_lesson_fails_if_a_prediction_has_no_correct_choice() {
 
     expect![[r#"
         lesson-answers.kvorum
-          > cluster 3 seed 7
-          > wait leader
-          0.242s n3's election timer expires after 242 ms, so it starts a pre-vote for term 1 (thesis §9.6).
-          0.255s n2's election timer expires after 255 ms, so it starts a pre-vote for term 1 (thesis §9.6).
-          0.267s n3 wins the pre-vote and starts an election for term 1 (§5.2).
-          0.279s n1 votes for n3 in term 1 because n3's log (empty) is at least as up to date as its own (§5.4.1).
-          0.287s n2 stops requesting votes because n3 is already in term 1 (§5.1).
-          0.287s n2 votes for n3 in term 1 because n3's log (empty) is at least as up to date as its own (§5.4.1).
-          0.299s n3 becomes leader of term 1 with 2 of 3 votes (§5.2).
-          0.299s n3 starts term 1 by appending a no-op entry at index 1 (§8).
-          > heal
-          0.299s All links are restored.
-          FAILED: lesson-answers.kvorum: no answer to step 2 comes true
+          FAILED: lesson-answers.kvorum: line 8: no choice is true at the end of the step (choice 1: the highest term should be 8, not 1; choice 2: the highest term should be 9, not 1)
 
         0 passed, 1 failed
     "#]].assert_eq(&output);
+}
+
+#[test]
+fn all_mistakes_are_listed_without_the_events() {
+    let steps = "wait leader\n#: a\n#show n9\nkil n1\nrestart n2\n";
+
+    let output = run_lesson("several", &format!("{HEADER}{steps}"), 1);
+
+    expect![[r#"
+        lesson-several.kvorum
+          FAILED: lesson-several.kvorum: line 8: the cluster never has a node n9 (this may be a result of another mistake)
+          FAILED: lesson-several.kvorum: line 9, column 1: expected a command (see `help` for a list), found `kil`; did you mean `kill n1`?
+          FAILED: lesson-several.kvorum: line 10: `restart n2` can't be run: n2 is already running
+
+        0 passed, 1 failed
+    "#]].assert_eq(&output);
+    let report = json_with_status(&["run", "lesson-several.kvorum"], 1);
+    assert_eq!(report["mistakes"][2]["line"], 10);
+    assert_eq!(report["mistakes"][2]["step"], 1);
+}
+
+#[test]
+fn details_adds_the_events_that_led_to_a_mistake() {
+    let file =
+        write_file("lesson-details.kvorum", &format!("{HEADER}#: a\nwait leader\nkill n9\n"));
+
+    let output = run_with_status(&["run", &file, "--details"], 1);
+
+    assert_contains_all(&output, &["n3 becomes leader", "line 8: `kill n9` can't be run"]);
+}
+
+#[test]
+fn every_syntax_error_in_a_plain_script_is_listed() {
+    let output = run_lesson("script", "cluster 3\nkil n1\nheal\nwait soon\n", 1);
+
+    assert_contains_all(&output, &["line 2, column 1", "line 4, column 6"]);
 }
 
 #[test]

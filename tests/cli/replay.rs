@@ -90,10 +90,46 @@ fn a_run_that_was_saved_after_a_rewind_is_checked_to_its_end() {
 }
 
 #[test]
-fn a_saved_run_can_be_run_as_a_script() {
-    let file = write_file("script.kvorum", &run_with_kill_and_write().archive().to_string());
+fn a_saved_run_is_run_to_its_end() {
+    let playground = run_with_kill_and_write();
+    let file = write_file("script.kvorum", &playground.archive().to_string());
 
-    run_with_status(&["run", &file], 0);
+    let report = json_with_status(&["run", &file], 0);
+
+    assert_eq!(report["ended_at_us"], 1_000_000);
+    assert_eq!(report["digest"], playground.digest().to_string());
+}
+
+#[test]
+fn a_saved_run_fails_if_any_branch_has_a_violation_after_its_last_action() {
+    // The first branch of a counterexample ends with its violation, and the second has none.
+    let archive = COUNTEREXAMPLES[0].archive().expect("the counterexample runs");
+    let file = write_file("late-violation.kvorum", &archive.to_string());
+
+    let report = json_with_status(&["run", &file], 1);
+
+    assert_eq!(report["violations"][0]["at_us"], archive.branches[0].played.at.as_micros());
+}
+
+#[test]
+fn a_saved_run_that_was_cut_between_two_lines_does_not_pass() {
+    let text = run_with_kill_and_write().archive().to_string();
+    let (shorter, _) = text.trim_end().rsplit_once('\n').expect("several lines");
+
+    let output = run_with_status(&["run", &write_file("shorter.kvorum", shorter)], 1);
+
+    assert_contains_all(&output, &["damaged"]);
+}
+
+#[test]
+fn a_run_in_which_nothing_happened_is_inconclusive() {
+    let file = write_file("nothing.kvorum", &Playground::new(3, 1).archive().to_string());
+
+    for command in ["replay", "run"] {
+        let output = run_with_status(&[command, &file], 2);
+        assert_contains_all(&output, &["INCONCLUSIVE", "no property could be checked"]);
+    }
+    assert!(json_with_status(&["replay", &file], 2)["inconclusive"].is_object());
 }
 
 /// This is how someone would investigate a script that failed in CI.

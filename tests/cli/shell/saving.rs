@@ -8,7 +8,7 @@ use crate::folder::{Folder, assert_contains_all};
 const LOG: &str = include_str!("../../library/readers/samples/excerpts/slow-disk.log");
 
 fn script_with_actions(count: usize) -> String {
-    format!("cluster 1\n{}", "heal\n".repeat(count))
+    format!("cluster 1\nwait leader\n{}", "heal\n".repeat(count))
 }
 
 #[test]

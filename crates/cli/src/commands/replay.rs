@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_playground::view::{Check, RaftDeviation};
 use kvorum_playground::{Playground, ViewSource};
-use kvorum_sim::check::{Property, WrongStep};
+use kvorum_sim::check::{MissingEvidence, Property, WrongStep};
 use serde_json::{Value, json};
 
 use crate::files::program_override;
@@ -46,7 +46,8 @@ fn has_future(playground: &Playground) -> bool {
 /// Prints the state of `shown` and the checks of `whole`, which is the same run at its end.
 fn conclude(shown: &Playground, whole: &Playground, json: bool) -> ExitCode {
     let step_verdict = judge_harmless_step(whole);
-    let inconclusive = step_verdict.and_then(StepVerdict::missing_evidence);
+    let inconclusive =
+        step_verdict.and_then(StepVerdict::missing_evidence).or_else(|| nothing_checked(whole));
     let is_step_fatal = step_verdict == Some(StepVerdict::Fails);
 
     if json {
@@ -61,6 +62,17 @@ fn conclude(shown: &Playground, whole: &Playground, json: bool) -> ExitCode {
         inconclusive.iter().for_each(checks::print_inconclusive);
     }
     checks::exit_status(!has_no_violation(whole) || is_step_fatal, inconclusive.is_some())
+}
+
+/// Explains why a run proves nothing, if no checker has seen any evidence in it.
+fn nothing_checked(playground: &Playground) -> Option<MissingEvidence> {
+    if playground.checks().iter().any(Check::has_evidence) {
+        return None;
+    }
+    Some(MissingEvidence {
+        reason: "no property could be checked".to_owned(),
+        advice: "Let the cluster run for longer before you save it.",
+    })
 }
 
 /// Judges the run's wrong step, if it has one that didn't lead to a violation.

@@ -1,6 +1,8 @@
 //! `kvorum run` and `kvorum trace`. This module runs scripts in simulated time, and hands anything
 //! that needs real time to `real_cluster`.
 
+mod file;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -8,9 +10,9 @@ use std::{panic, thread};
 
 use anyhow::{Context, Error, Result, bail, ensure};
 use clap::Args;
-use kvorum_course::{CourseFile, LessonTranscript};
+use kvorum_course::{CourseFile, LessonMistake, LessonMistakes};
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Archive, Bookmark, Playground};
+use kvorum_playground::{Archive, Bookmark};
 use kvorum_process::lock;
 use kvorum_process::maelstrom::NodeCommand;
 use kvorum_process::simulated_time::{self, ProcessEngine};
@@ -20,6 +22,7 @@ use kvorum_script::{Runner, Verbosity, has_program};
 use kvorum_sim::check::{Property, Violation};
 use serde_json::{Value, json};
 
+use self::file::{NothingChecked, run_file, run_script};
 use crate::files::output::{OutputOption, inputs_of_command};
 use crate::files::{self, read_program};
 use crate::output::exit::CommandResult;
@@ -208,8 +211,9 @@ fn run_scripts(
         if interrupt::is_requested() {
             break;
         }
-        tally.add(match result {
+        tally.add(match &result {
             Ok(()) => ScriptOutcome::Passed,
+            Err(why) if why.is::<NothingChecked>() => ScriptOutcome::Inconclusive,
             Err(_) if is_readable => ScriptOutcome::Failed,
             Err(_) => ScriptOutcome::Unreadable,
         });
@@ -220,7 +224,7 @@ fn run_scripts(
         if args.json {
             print_json(file, &mut runner, &result, valid_link);
         } else if is_readable {
-            print_text(file, &mut runner, &result, valid_link);
+            print_text(file, &mut runner, &result, valid_link, verbosity);
         }
 
         if let Some(save_file) = &args.save
@@ -254,10 +258,19 @@ fn serialize_run(runner: &Runner, engine: Option<&Arc<ProcessEngine>>) -> String
     simulated_time::record_trace(engine, &Recording::of(runner), cluster.simulation_version(), end)
 }
 
-fn print_text(file: &Path, runner: &mut Runner, result: &Result<()>, link: Option<&str>) {
+fn print_text(
+    file: &Path,
+    runner: &mut Runner,
+    result: &Result<()>,
+    link: Option<&str>,
+    verbosity: Verbosity,
+) {
     let story = runner.take_story();
     say!("{}", file.display());
-    print_story(runner, &story);
+    // The story would bury the mistakes, which name their own lines.
+    if mistakes_in(result).is_empty() || verbosity == Verbosity::Details {
+        print_story(runner, &story);
+    }
     print_outcome(file, runner, result);
     if let Some(link) = link {
         say!("  {link}");
@@ -266,12 +279,27 @@ fn print_text(file: &Path, runner: &mut Runner, result: &Result<()>, link: Optio
 }
 
 fn print_outcome(file: &Path, runner: &Runner, result: &Result<()>) {
-    if let Err(why) = result {
-        say!("  {}: {}: {why:#}", bad("FAILED"), file.display());
-        return;
+    let file = file.display();
+    match (result, mistakes_in(result)) {
+        (Ok(()), _) => say!("  {}: ended at {}", good("ok"), runner.now()),
+        (Err(why), _) if why.is::<NothingChecked>() => {
+            say!("  {}: {file}: {why}", bad("INCONCLUSIVE"));
+        }
+        (Err(why), []) => say!("  {}: {file}: {why:#}", bad("FAILED")),
+        (Err(_), mistakes) => {
+            for mistake in mistakes {
+                say!("  {}: {file}: {mistake}", bad("FAILED"));
+            }
+        }
     }
+}
 
-    say!("  {}: ended at {}", good("ok"), runner.now());
+/// Returns the mistakes that a file has failed for, or nothing if it has failed for another reason.
+fn mistakes_in(result: &Result<()>) -> &[LessonMistake] {
+    match result.as_ref().err().and_then(Error::downcast_ref) {
+        Some(LessonMistakes(mistakes)) => mistakes,
+        None => &[],
+    }
 }
 
 /// Prints the story of a run, followed by everything that the checkers found.
@@ -291,60 +319,6 @@ fn print_story(runner: &Runner, story: &[String]) {
         let property = Property::Linearizability;
         say!("  {property}: {}", runner.run().check_result(property));
     }
-}
-
-/// Runs the text of a script, a lesson, or a challenge. The app can't run a lesson or a challenge
-/// with another program, so if `has_program` is set, they're treated as plain scripts.
-fn run_file(
-    text: &str,
-    runner: &mut Runner,
-    verbosity: Verbosity,
-    has_program: bool,
-) -> Result<()> {
-    if has_program || !CourseFile::is_meant(text) {
-        return run_script(text, runner);
-    }
-
-    let course_file = CourseFile::parse(text)?;
-    let script_result = runner.run_script(text);
-    let CourseFile::Lesson(lesson) = course_file else { return Ok(script_result?) };
-
-    // A lesson passes if it works in the app. The runner is only needed for the story.
-    let mut playground = Playground::new(1, 1);
-    LessonTranscript::run_in(&lesson, &mut playground).into_all_steps().map_err(Error::msg)?;
-
-    // In a lesson, `expect` waits instead of failing, so a valid lesson can still fail as a script.
-    // In that case, take the story from what happened in the app.
-    if script_result.is_err() {
-        *runner = Runner::new(verbosity);
-        runner.run_script(&script_of(&playground))?;
-    }
-    Ok(())
-}
-
-/// Runs a script, which also fails if a property is violated unexpectedly.
-fn run_script(text: &str, runner: &mut Runner) -> Result<()> {
-    runner.run_script(text)?;
-    if let Some((at, violation)) = runner.unexpected_violation() {
-        bail!(
-            "at {at}, the cluster violated {violation}. If that's intended, add `expect violates \
-             {}`.",
-            violation.property.name()
-        );
-    }
-    Ok(())
-}
-
-/// Writes a script that repeats the playground's run up to its current time.
-fn script_of(playground: &Playground) -> String {
-    let recording = playground.recording();
-    let mut script = String::new();
-    // Writing to a string can't fail.
-    let _ = recording.write_lines(&mut script, None);
-
-    let last_action_at = recording.actions.last().map_or(Time::ZERO, |timed| timed.when.at);
-    script += &format!("wait {}\n", playground.now().since(last_action_at));
-    script
 }
 
 /// Creates an engine that runs each node as a process of `command`, in simulated time.
@@ -375,6 +349,7 @@ fn print_json(file: &Path, runner: &mut Runner, result: &Result<()>, link: Optio
         "file": file.display().to_string(),
         "ok": result.is_ok(),
         "error": result.as_ref().err().map(|error| format!("{error:#}")),
+        "mistakes": Vec::from_iter(mistakes_in(result).iter().map(mistake_to_json)),
         "ended_at_us": runner.now().as_micros(),
         "events": cluster.events(),
         "digest": cluster.digest().to_string(),
@@ -388,6 +363,10 @@ fn print_json(file: &Path, runner: &mut Runner, result: &Result<()>, link: Optio
         report["link"] = json!(link);
     }
     say!("{report}");
+}
+
+fn mistake_to_json(LessonMistake { line, column, step, message }: &LessonMistake) -> Value {
+    json!({ "line": line, "column": column, "step": step, "message": message })
 }
 
 fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
@@ -406,7 +385,8 @@ pub(crate) fn trace(file: &Path) -> CommandResult {
     let result = if CourseFile::is_meant(&text) {
         runner.run_script(&text).map_err(Error::from)
     } else {
-        run_script(&text, &mut runner)
+        let has_program = false;
+        run_script(&text, &mut runner, has_program)
     };
 
     for line in runner.take_story() {
@@ -415,5 +395,6 @@ pub(crate) fn trace(file: &Path) -> CommandResult {
     if let Err(why) = &result {
         note!("{}: {why}", file.display());
     }
-    Ok(checks::exit_status(result.is_err(), false))
+    let is_inconclusive = result.as_ref().is_err_and(Error::is::<NothingChecked>);
+    Ok(checks::exit_status(result.is_err() && !is_inconclusive, is_inconclusive))
 }

@@ -10,6 +10,8 @@ use crate::report::checks::exit_status;
 pub(crate) enum ScriptOutcome {
     Passed,
     Failed,
+    /// Nothing failed, but nothing could be checked either.
+    Inconclusive,
     Unreadable,
 }
 
@@ -32,9 +34,14 @@ impl ScriptTally {
     /// Returns a line such as `2 passed, 1 failed`, in which an unreadable script counts as failed.
     pub(crate) fn summary(&self, files: &[PathBuf]) -> String {
         let finished = self.outcomes.len();
-        let passed =
-            self.outcomes.iter().filter(|outcome| **outcome == ScriptOutcome::Passed).count();
-        let counts = format!("{passed} passed, {} failed", finished - passed);
+        let count = |wanted| self.outcomes.iter().filter(|outcome| **outcome == wanted).count();
+        let passed = count(ScriptOutcome::Passed);
+        let inconclusive = count(ScriptOutcome::Inconclusive);
+
+        let mut counts = format!("{passed} passed, {} failed", finished - passed - inconclusive);
+        if inconclusive > 0 {
+            counts += &format!(", {inconclusive} inconclusive");
+        }
 
         let Some(script) = self.interrupted_script(files) else { return counts };
         let position = format!("script {} of {}", finished + 1, files.len());
@@ -49,6 +56,8 @@ impl ScriptTally {
         }
 
         let has_failure = self.outcomes.contains(&ScriptOutcome::Failed);
-        exit_status(has_failure, self.interrupted_script(files).is_some())
+        let is_inconclusive = self.outcomes.contains(&ScriptOutcome::Inconclusive)
+            || self.interrupted_script(files).is_some();
+        exit_status(has_failure, is_inconclusive)
     }
 }
