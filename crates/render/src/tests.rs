@@ -2,6 +2,7 @@
 
 mod client_cards;
 mod failed_conditions;
+mod slides;
 mod subjects;
 
 use kvorum_determinism::rng::Rng;

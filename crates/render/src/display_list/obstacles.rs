@@ -30,6 +30,7 @@ impl Obstacles {
         rects.extend_from_slice(&[layout.you, layout.clients, layout.add_client]);
         rects.extend_from_slice(&layout.client_row.places);
         rects.extend_from_slice(&layout.buttons());
+        rects.extend(layout.slide.and_then(|slide| slide.logs));
         rects.extend_from_slice(others);
         Self { view_width: layout.width, view_height: layout.height, rects }
     }

@@ -89,7 +89,7 @@ pub struct ClientRow {
 }
 
 impl ClientRow {
-    fn new(frame: Frame, clients: Vec<MessageEnd>) -> Self {
+    pub(super) fn new(frame: Frame, clients: Vec<MessageEnd>) -> Self {
         let area = frame.card_area();
         let form = ClientCardForm::for_view(frame);
 

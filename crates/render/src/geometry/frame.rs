@@ -4,6 +4,7 @@
 //! The cards stay above it, so a box can always grow sideways without moving a card.
 
 use crate::geometry::layout::Rect;
+use crate::geometry::slide::SlideAreas;
 
 /// A view of up to this width is laid out for a phone.
 const MAX_PHONE_WIDTH: f64 = 520.0;
@@ -29,6 +30,8 @@ pub(super) struct Frame {
     client_row_height: f64,
     /// The width that *Add client* takes from the clients' boxes.
     button_room: f64,
+    /// A slide has no row of controls, and sets the cards' area itself.
+    pub(super) slide: Option<SlideAreas>,
 }
 
 impl Frame {
@@ -45,7 +48,12 @@ impl Frame {
             badge_room: if is_small { 10.0 } else { 12.0 },
             client_row_height: 0.0,
             button_room: 0.0,
+            slide: None,
         }
+    }
+
+    pub(super) fn of_slide((width, height): (f64, f64), areas: SlideAreas) -> Self {
+        Self { is_phone: false, slide: Some(areas), ..Self::new(width, height) }
     }
 
     /// The frame of a view, which overflows if it's too small for any layout.
@@ -65,11 +73,17 @@ impl Frame {
 
     /// The middle of what the clients' cards leave of the view.
     pub(super) fn centre(&self) -> Rect {
-        Rect::around(self.width / 2.0, (self.height - self.client_row_height) / 2.0, (0.0, 0.0))
+        let x = self.slide.map_or(self.width / 2.0, |slide| slide.cards.x);
+        Rect::around(x, (self.height - self.client_row_height) / 2.0, (0.0, 0.0))
     }
 
     /// The area that cards may cover.
     pub(super) fn card_area(&self) -> Rect {
+        if let Some(SlideAreas { cards, .. }) = self.slide {
+            let lower_right = (cards.right(), cards.bottom() - self.client_row_height);
+            return Rect::between((cards.left(), cards.top()), lower_right);
+        }
+
         let bottom = self.height - self.margin - self.control_height - self.badge_room;
         let lower_right = (self.width - self.margin, bottom - self.client_row_height);
         Rect::between((self.margin, self.margin), lower_right)

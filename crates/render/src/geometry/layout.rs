@@ -19,6 +19,7 @@ use crate::geometry::arch::arch;
 use crate::geometry::client_row::ClientRow;
 use crate::geometry::frame::Frame;
 use crate::geometry::ring::{CardRing, Curve};
+use crate::geometry::slide::SlideAreas;
 
 /// A rectangle, positioned by its center.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -66,6 +67,8 @@ pub struct Layout {
     /// The place of *Add client*. It has no width if the button isn't shown.
     pub add_client: Rect,
     pub client_row: ClientRow,
+    /// `None` unless this is the picture of a slide.
+    pub slide: Option<SlideAreas>,
 }
 
 /// How much room a ring leaves for messages.
@@ -89,7 +92,7 @@ pub(super) struct CardSize {
 }
 
 impl CardSize {
-    const fn new(width: f64, height: f64, gap: f64, density: Density) -> Self {
+    pub(super) const fn new(width: f64, height: f64, gap: f64, density: Density) -> Self {
         Self { width, height, gap, density }
     }
 }
@@ -281,12 +284,17 @@ impl Layout {
     }
 
     /// The places of the buttons that add a node and split the network, in the lower left corner.
+    /// On a slide, they have no size.
     pub fn buttons(&self) -> [Rect; 2] {
-        self.frame().buttons()
+        if self.slide.is_some() { Default::default() } else { self.frame().buttons() }
     }
 
     pub(super) fn frame(&self) -> Frame {
-        Frame::new(self.width, self.height).above_clients(self.client_row.height)
+        let frame = match self.slide {
+            Some(areas) => Frame::of_slide((self.width, self.height), areas),
+            None => Frame::new(self.width, self.height),
+        };
+        frame.above_clients(self.client_row.height)
     }
 
     /// Gives the room of *Add client* to the clients' boxes.
@@ -317,6 +325,7 @@ impl Layout {
             clients,
             add_client: frame.add_client_button(f64::INFINITY),
             client_row: ClientRow::default(),
+            slide: frame.slide,
         }
     }
 
@@ -346,6 +355,11 @@ impl Layout {
             ends().skip(index + 1).all(|other| end.distance_to(other, SIGN_ROOM) >= MIN_PATH)
         };
         !self.is_flat() && ends().enumerate().all(is_apart)
+    }
+
+    /// The roundest ring that fits cards of this size, with gaps as wide as it allows.
+    pub(super) fn widest_ring(frame: Frame, nodes: &[NodeId], size: CardSize) -> Option<Self> {
+        Self::ring(frame, nodes, size, &RING_POWERS.map(Curve::new), Spacing::Tight)
     }
 
     /// The roundest ring on which cards of this size have this spacing.

@@ -12,7 +12,7 @@ use crate::geometry::layout::{Density, Layout, Rect, SIGN_ROOM};
 use crate::geometry::partition_line::turn;
 use crate::geometry::route::{Route, along, first_free};
 use crate::geometry::signs::Sign;
-use crate::geometry::{Point, signs};
+use crate::geometry::{Point, signs, slide};
 
 /// The path that a message takes from one box to another. Between two nodes, it follows their
 /// [`link`].
@@ -156,6 +156,8 @@ pub fn sign_scale(layout: &Layout) -> f64 {
             (card_width / 120.0).clamp(0.4, SMALL_SIGN_SCALE)
         }
         Density::Brief | Density::Compact => SMALL_SIGN_SCALE,
+        Density::Full if layout.slide.is_some() => slide::SIGN_SCALE,
+        Density::Narrow if layout.slide.is_some() => FULL_SIGN_SCALE,
         Density::Full => {
             let growth = (card_width / USUAL_CARD_WIDTH).clamp(1.0, 1.32);
             // Rounding to a multiple of 0.05 keeps the number short in an SVG file.

@@ -20,6 +20,7 @@ mod route;
 pub mod scale;
 pub mod sides;
 pub mod signs;
+pub mod slide;
 pub mod spacetime;
 pub mod span;
 pub mod squeeze;

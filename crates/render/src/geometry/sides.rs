@@ -6,10 +6,10 @@
 
 use kvorum_raft::NodeId;
 
-use crate::geometry::Point;
 use crate::geometry::layout::{
     CardSize, Layout, MAX_NODES_WITH_ROOM, MIN_PATH, READABLE_WIDTH, Rect, SIGN_ROOM, SIZES,
 };
+use crate::geometry::{Point, slide};
 
 /// The distance between two grounds, which the crack runs through.
 const CRACK_WIDTH: f64 = 12.0;
@@ -93,8 +93,16 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
         return None;
     }
 
+    let all_sizes = whole.slide.map_or(SIZES.to_vec(), |areas| slide::card_sizes(areas.card_rows));
     let sizes =
-        || SIZES.iter().filter(|size| size.width <= card.width && size.height <= card.height);
+        || all_sizes.iter().filter(|size| size.width <= card.width && size.height <= card.height);
+    // On a slide, readable cards matter more than long paths.
+    if whole.slide.is_some() {
+        return sizes().find_map(|size| {
+            roomy_bands(whole, sides, *size).or_else(|| tight_bands(whole, sides, *size))
+        });
+    }
+
     sizes()
         .find_map(|size| roomy_bands(whole, sides, *size))
         .or_else(|| sizes().find_map(|size| tight_bands(whole, sides, *size)))
@@ -181,9 +189,8 @@ fn bands(
         lane_position += between_bands;
     }
 
-    let layout = Layout::from_cards(whole.frame(), cards.into_iter(), density);
     let in_rows = whole.in_rows || longest_lane > 3;
-    Some(Layout { in_rows, client_row: whole.client_row.clone(), ..layout })
+    Some(Layout { nodes: cards.into_iter().collect(), density, in_rows, ..whole.clone() })
 }
 
 /// The distance between the middles of `count` cards that spread over a lane.
