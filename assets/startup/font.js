@@ -35,6 +35,8 @@ async function scaleStyleSheet(link) {
   while (sheet.cssRules.length > 0) sheet.deleteRule(0);
   // Only one rule can be inserted at a time.
   sheet.insertRule(`@media all {${scaled(css)}}`);
+  // On a slide, `breakpoints.js` has to change the new rules too.
+  link.dispatchEvent(new Event("rescaled"));
 }
 
 // The probe is as wide as the default font, and as high as the smallest line of text that the browser allows.

@@ -32,6 +32,7 @@ use crate::cluster::network::links::Links;
 use crate::cluster::network::message_card::{MessageCard, MessageList};
 use crate::cluster::placement::{Placement, use_placement};
 use crate::cluster::props::{ClusterCallbacks, ClusterSnapshot, MarkedNodes, Overlay};
+use crate::cluster::slide;
 use crate::model::layout::main_view::{CardPart, Popup};
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
@@ -124,7 +125,7 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
             { links(props, &placement) }
             if layout.width > 0.0 {
                 { clients(view, &layout, Some(client_controls)) }
-                { corner_buttons(props, &layout, &on_action) }
+                if layout.slide.is_none() { { corner_buttons(props, &layout, &on_action) } }
             }
             <canvas
                 id="stage-canvas"
@@ -138,11 +139,11 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
             if let Some(clients) = &view.clients {
                 { client_cards::row(clients, &layout, &view.subject.clients, line, Some(card_controls(props, &on_action))) }
             }
+            if let Some(place) = layout.slide.and_then(|slide| slide.logs) {
+                { slide::logs(props, place) }
+            }
             { callouts() }
-            <div
-                key={format!("{:?}", overlay.opened)}
-                class="opened"
-            >
+            <div key={format!("{:?}", overlay.opened)} class="opened">
                 { open_popup.unwrap_or_else(|| html! { <div hidden=true /> }) }
             </div>
         </main>
@@ -317,7 +318,8 @@ fn cards(
     let Props { view, marked, overlay, callbacks, .. } = props;
     let layout = &placement.layout;
     let is_partitioned = sides.len() > 1;
-    let omits_log = props.has_log_table || view.prefers_key_to_logs(layout);
+    let is_on_slide = layout.slide.is_some();
+    let omits_log = is_on_slide || props.has_log_table || view.prefers_key_to_logs(layout);
     let shows_logs = !omits_log && layout.density != Density::Compact;
 
     let card = |(node, store): CardContent| {
@@ -336,6 +338,7 @@ fn cards(
                 density={layout.density}
                 has_inspector={props.has_inspector}
                 {omits_log}
+                {is_on_slide}
                 log_marks={if shows_logs { view.log_marks(&node) } else { LogMarks::default() }}
                 {store}
                 notes={view.notes(node.id, props.has_log_table)}

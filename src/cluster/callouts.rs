@@ -72,11 +72,19 @@ impl Callouts {
     }
 }
 
-/// On a projector, moves a callout that had to shrink to fit between the cards to the lesson's
-/// panel, because the back row couldn't read it. It loses its place, so that no line points there.
+/// On a projector or a slide, moves a callout that had to shrink to fit between the cards to the
+/// lesson's panel, because the back row couldn't read it. It loses its place, so that no line
+/// points there.
 pub(super) fn move_small_callouts_to_panel(messages: &mut [FlyingMessage<'_>]) {
+    /// A slide is usually enlarged more than a projector's page, so its callouts may shrink a little.
+    const MIN_FONT_SIZE_ON_SLIDE: f64 = 14.0;
+
     for callout in messages.iter_mut().filter_map(|flying| flying.callout.as_mut()) {
-        if callout.font_size < LARGE_FONT_SIZE && dom::exists(".page[data-projector]") {
+        let is_too_small =
+            |min_size, selector| callout.font_size < min_size && dom::exists(selector);
+        if is_too_small(LARGE_FONT_SIZE, ".page[data-projector]")
+            || is_too_small(MIN_FONT_SIZE_ON_SLIDE, ".slide")
+        {
             callout.place = None;
         }
     }

@@ -58,16 +58,22 @@ pub(super) fn clients(
         _ => icon_with_label(icons::PEOPLE, "Clients"),
     };
 
+    // A slide leaves out the user's box until it has a request to show.
+    let has_user_box = layout.you.width > 0.0;
+
     html! {
         <>
-            if let Some(controls) = controls {
+            if !has_user_box {
+                <div hidden=true />
+            } else if let Some(controls) = controls {
                 <button
                     type="button"
                     class="client"
                     data-client="you"
                     data-named={is_highlighted(user_request).then_some("true")}
                     style={control_style(&layout.you)}
-                    title="Set or get a key (k)"
+                    title={layout.slide.is_none().then_some("Set or get a key (k)")}
+                    disabled={layout.slide.is_some()}
                     onclick={controls.on_request.reform(|_| ())}
                 >
                     { user_content }

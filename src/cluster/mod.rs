@@ -2,7 +2,8 @@
 //!
 //! Start with [`area`], the component that puts the view together. It takes its data from
 //! [`props`], positions the cards with [`placement`], and handles clicks and drags on the
-//! background with [`gestures`]. [`split_view`] adds a second, read-only view for comparison.
+//! background with [`gestures`]. [`split_view`] adds a second, read-only view for comparison, and
+//! [`slide`] has what the view needs on a slide.
 //!
 //! Each subfolder covers one part of the view or a panel that goes with it:
 //!
@@ -30,4 +31,5 @@ pub(crate) mod network;
 mod placement;
 pub(crate) mod props;
 pub(crate) mod requests;
+pub(crate) mod slide;
 pub(crate) mod split_view;

@@ -11,10 +11,12 @@ use kvorum_render::geometry::clients::{ClientNeeds, with_large_clients};
 use kvorum_render::geometry::layout::{Layout, Rect, readable_layout};
 use kvorum_render::geometry::lesson_clients::{user_without_buttons, without_buttons};
 use kvorum_render::geometry::sides::{self, Grounds};
+use kvorum_render::geometry::slide::{SlideNeeds, picture_layout};
 use yew::{NodeRef, use_memo, use_state_eq};
 
 use crate::browser::deferred;
 use crate::cluster::props::ClusterSnapshot;
+use crate::cluster::slide;
 use crate::ui::frame_context::AnimationData;
 use crate::ui::widgets::size::use_size;
 
@@ -67,6 +69,8 @@ struct LayoutInputs {
     offers_add_client: bool,
     prefers_readable_cards: bool,
     hides_buttons: bool,
+    /// `None` unless the view is the picture of a slide.
+    slide: Option<SlideNeeds>,
 }
 
 /// Returns `None` if there are no requests to show, in which case the clients' boxes stay small.
@@ -109,11 +113,14 @@ pub(super) fn use_placement(
     // show a partition.
     let sides = if deferred::is_loaded() { view.network.sides.clone() } else { Vec::new() };
 
+    let clients = client_needs(view);
     let inputs = LayoutInputs {
         size: *size,
         nodes: view.nodes.iter().map(|node| node.id).collect(),
         sides,
-        clients: client_needs(view),
+        // A slide's layout already has the clients' boxes at their full size.
+        clients: if view.slide.is_some() { None } else { clients },
+        slide: view.slide.as_ref().map(|options| slide::needs(view, options, clients)),
         card_owners: view.card_owners().iter().map(|client| client.id).collect(),
         offers_add_client: view.offers_add_client,
         prefers_readable_cards,
@@ -157,6 +164,8 @@ impl LayoutInputs {
         if width == 0 || height == 0 {
             // The view hasn't been measured yet, so there's nowhere to put a card.
             Layout::default()
+        } else if let Some(needs) = self.slide {
+            picture_layout((width.into(), height.into()), &self.nodes, &self.card_owners, needs)
         } else if !self.card_owners.is_empty() {
             layout_with_clients(f64::from(width), f64::from(height), &self.nodes, &self.card_owners)
         } else if self.prefers_readable_cards {

@@ -22,6 +22,7 @@ use yew::Callback;
 use crate::browser::deferred;
 use crate::cluster::cards::log_blocks::MAX_BLOCKS;
 use crate::cluster::client_cards::Clients;
+use crate::cluster::slide::SlideOptions;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::{MainViewMessage, Popup};
 use crate::model::layout::panels::PanelMessage;
@@ -55,6 +56,8 @@ pub(crate) struct ClusterSnapshot {
     /// Whether the cluster is playing with too many nodes for anyone to follow individual entries.
     is_busy: bool,
     pub(crate) is_paused: bool,
+    /// `None` unless the view is the picture of a slide.
+    pub(crate) slide: Option<Rc<SlideOptions>>,
 }
 
 impl ClusterSnapshot {
@@ -94,6 +97,7 @@ impl ClusterSnapshot {
         };
 
         let mut snapshot = Self {
+            slide: None,
             clients: None,
             offers_add_client: false,
             notes,
@@ -204,14 +208,21 @@ impl ClusterSnapshot {
 
     /// Returns the rows of keys and values for each card, in the same order as `nodes`.
     pub(crate) fn store_rows(&self, layout: &Layout, has_log_table: bool) -> Vec<StoreRows> {
-        if !self.has_data() {
+        self.store_rows_up_to(match layout.slide {
+            Some(slide) => slide.card_rows.keys,
+            None => self.max_store_rows(layout, has_log_table),
+        })
+    }
+
+    /// Like [`Self::store_rows`], for cards that have room for `max_rows`.
+    pub(super) fn store_rows_up_to(&self, max_rows: usize) -> Vec<StoreRows> {
+        if max_rows == 0 || !self.has_data() {
             return vec![StoreRows::default(); self.nodes.len()];
         }
 
         let nodes: Vec<&NodeView> = self.nodes.iter().map(Rc::as_ref).collect();
         let no_keys = CardKeys::default();
         let keys = self.keys.as_ref().unwrap_or(&no_keys);
-        let max_rows = self.max_store_rows(layout, has_log_table);
         store_rows(&nodes, self.committed.as_ref(), keys, max_rows)
     }
 

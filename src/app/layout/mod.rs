@@ -65,10 +65,15 @@ impl App {
     pub(super) fn layout(&self, state: &AppState) -> Html {
         let session = self.session();
         let screen = &state.appearance.screen;
+        if screen.is_slide() {
+            let notices = self.notices(state, state.notice());
+            let dialogs = if deferred::is_loaded() { self.dialogs(state) } else { Html::default() };
+            return self.slide(state, notices, self.overlays(state, dialogs));
+        }
+
         let view_mode = state.main_view.view_mode;
         let guide_content = self.guide.content();
         let follows_host = state.is_mirror();
-        let needs_consent = state.asks_for_consent();
         let notice = self.current_notice(state);
         let has_error = notice.as_ref().is_some_and(is_simple_error);
         let menu = Menu::of(state);
@@ -125,11 +130,21 @@ impl App {
                 { projector::spotlight(screen) }
                 { self.playback_bar(state) }
                 { self.notices(state, notice) }
+                { self.overlays(state, dialogs) }
+            </div>
+        }
+    }
+
+    /// Renders the parts that have no place in the layout, and that a slide has too.
+    fn overlays(&self, state: &AppState, dialogs: Html) -> Html {
+        let needs_consent = state.asks_for_consent();
+        html! {
+            <>
                 { self.live_region.render() }
                 { dialogs }
                 if needs_consent { { self.consent_dialog() } } else { <div hidden=true /> }
                 if state.has_deferred { <GlossaryPopovers /> }
-            </div>
+            </>
         }
     }
 
@@ -317,6 +332,12 @@ impl App {
             && state.shows_story()
         {
             return page.subject.clone();
+        }
+        if state.appearance.screen.is_slide()
+            && self.guide.content().is_none()
+            && let Some(caption) = &self.view_cache.beat
+        {
+            return caption.subject.clone();
         }
         self.caption(state).subject().unwrap_or_else(|| guide::step_subject(self.guide.content()))
     }

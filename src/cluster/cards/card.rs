@@ -64,6 +64,9 @@ pub(crate) struct Props {
     /// Whether to leave out the node's log, because the log table has it or a key needs its line.
     #[prop_or_default]
     pub(crate) omits_log: bool,
+    /// A slide's card has no room for buttons, which float on its edge instead.
+    #[prop_or_default]
+    pub(crate) is_on_slide: bool,
     #[prop_or_default]
     pub(crate) log_marks: LogMarks,
     /// The node's side of a partition, such as `A` or `B`.
@@ -170,7 +173,7 @@ impl Props {
 
     /// A node that won't become a voter on its own gets a button that makes it one.
     fn join_button_label(&self) -> Option<&'static str> {
-        if self.density.is_small() || self.is_read_only() {
+        if self.density.is_small() || self.is_read_only() || self.is_on_slide {
             return None;
         }
         match self.membership {
@@ -187,6 +190,10 @@ impl Props {
 
     /// Whether one row of keys is all there is below the header. It then shares the menu's line.
     fn has_single_row(&self) -> bool {
+        if self.is_on_slide {
+            return false;
+        }
+
         let is_built_in = self.node.program.is_none() && self.node.process.is_none();
         let is_footer_empty =
             self.omits_log && self.notes.is_empty() && self.join_button_label().is_none();
@@ -280,6 +287,7 @@ pub(crate) fn Card(props: &Props) -> Html {
                 card_width={props.rect.width}
                 density={props.density}
                 has_inspector={props.has_inspector}
+                is_on_slide={props.is_on_slide}
                 {is_interactive}
                 on_inspect={props.on_inspect.clone()}
                 on_action={props.on_action.clone()}

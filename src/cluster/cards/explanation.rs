@@ -70,7 +70,7 @@ pub(crate) fn Explanation(props: &Props) -> Html {
                 { for sentences.iter().map(|text| html! { <p>{ formatted_text(text) }</p> }) }
                 if sentences.is_empty() { <p>{ "This is no longer on the card." }</p> }
             </div>
-            <div class="row fault-buttons">
+            <div class="row fault-buttons" hidden={props.layout.slide.is_some()}>
                 <button type="button" class="button compact" onclick={on_inspect}>
                     { "All fields…" }
                 </button>

@@ -42,6 +42,8 @@ pub(super) struct HeaderProps {
     pub(super) density: Density,
     pub(super) card_width: f64,
     pub(super) has_inspector: bool,
+    /// On a slide, *Kill* floats on the card's edge, which leaves room for any role.
+    pub(super) is_on_slide: bool,
     /// False in the read-only half of the split view.
     pub(super) is_interactive: bool,
     pub(super) on_inspect: Callback<NodeId>,
@@ -79,6 +81,7 @@ impl PartialEq for HeaderProps {
         is_node_unchanged
             && self.density == other.density
             && self.has_inspector == other.has_inspector
+            && self.is_on_slide == other.is_on_slide
             && self.is_interactive == other.is_interactive
             && self.tally == other.tally
             && self.has_room_for_vote == other.has_room_for_vote
@@ -96,8 +99,9 @@ pub(super) fn Header(props: &HeaderProps) -> Html {
     let is_small = props.density.is_small();
 
     let RoleText { label, tooltip } = role_text(props);
+    let is_role_short = label.chars().count() <= MAX_ROLE_CHARS_BESIDE_NAME;
     let role_fits_beside_name =
-        props.density == Density::Full && label.chars().count() <= MAX_ROLE_CHARS_BESIDE_NAME;
+        props.density == Density::Full && (is_role_short || props.is_on_slide);
     let term = node.has(Part::Term).then(|| term_label(props, &label));
 
     let tally = props
@@ -281,6 +285,7 @@ mod tests {
             card_width: 256.0,
             density: Density::Full,
             has_inspector: true,
+            is_on_slide: false,
             is_interactive: true,
             on_inspect: Callback::noop(),
             on_action: Callback::noop(),

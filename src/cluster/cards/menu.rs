@@ -89,7 +89,11 @@ fn item_groups(props: &Props, permission: Option<&Permission>) -> Vec<Vec<Html>>
         supported.map(|item| action_item(props, item)).collect()
     };
 
-    let explanations = vec![how_to_read_item(props), explain_item(props), inspect_item(props)];
+    let mut explanations = vec![how_to_read_item(props)];
+    // The other two open *Details*, which a slide doesn't have.
+    if props.layout.slide.is_none() {
+        explanations.extend([explain_item(props), inspect_item(props)]);
+    }
 
     let mut faults = action_items(fault_actions(node));
     if props.layout.nodes.len() > 1 && is_supported("cut") {

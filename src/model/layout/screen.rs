@@ -241,11 +241,11 @@ impl Screen {
 /// Converts the comma-separated value of `?embed=` to a space-separated list of known parts. The
 /// default is the cluster view and the timeline.
 fn parse_embed_parts(list: &str) -> String {
-    let requested: Vec<&str> = list.split(',').map(str::trim).collect();
-    if requested.contains(&SLIDE) {
+    if list == SLIDE {
         return SLIDE.to_string();
     }
 
+    let requested: Vec<&str> = list.split(',').map(str::trim).collect();
     let known: Vec<&str> = PARTS.into_iter().filter(|part| requested.contains(part)).collect();
     if known.is_empty() { "stage timeline".to_string() } else { known.join(" ") }
 }

@@ -113,6 +113,7 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         membership: Membership::Member,
         has_inspector: true,
         omits_log: false,
+        is_on_slide: false,
         log_marks: LogMarks::default(),
         density,
         side: None,

@@ -66,11 +66,11 @@ fn the_embed_parameter_selects_the_parts_to_show() {
 
 #[test]
 fn a_slide_has_no_other_parts() {
-    let screen = Screen::from_query("?embed=events,slide");
+    let screen = Screen::from_query("?embed=slide");
 
     assert!(screen.is_slide());
     assert!(!screen.has_tabs());
-    assert!(!Screen::from_query("?embed").is_slide());
+    assert!(!Screen::from_query("?embed=events,slide").is_slide());
 }
 
 #[test]

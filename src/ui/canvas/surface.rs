@@ -3,11 +3,12 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
+use gloo_events::EventListener;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement};
 
-use crate::browser::dom;
 use crate::browser::size_watch::SizeWatch;
+use crate::browser::{dom, idle_loop};
 
 /// A canvas's width and height in CSS pixels, and the number of device pixels per CSS pixel.
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -63,9 +64,15 @@ impl Surface {
             self.watched = document.get_element_by_id(id).and_then(WatchedCanvas::new);
         }
 
-        let ElementSize { width, height, zoom } = self.watched.as_ref()?.size.get();
+        let watched = self.watched.as_ref()?;
+        let ElementSize { width, height, zoom } = watched.size.get();
         let device_ratio = dom::window().map_or(1.0, |window| window.device_pixel_ratio());
-        Some(CanvasSize { width, height, pixel_ratio: (device_ratio * zoom).max(1.0) })
+        let mut pixel_ratio = device_ratio * zoom;
+        // A deck may enlarge a slide's frame, which can't be detected from inside it.
+        if watched.slide_resize.is_some() && pixel_ratio < 2.0 {
+            pixel_ratio *= 2.0;
+        }
+        Some(CanvasSize { width, height, pixel_ratio: pixel_ratio.max(1.0) })
     }
 
     /// Whether the canvas that was last drawn on is still in the document.
@@ -84,6 +91,8 @@ struct WatchedCanvas {
     element: Element,
     size: Rc<Cell<ElementSize>>,
     _watch: SizeWatch,
+    /// On a slide, this listens for changes of the zoom, because they leave the size as it is.
+    slide_resize: Option<EventListener>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -106,8 +115,20 @@ impl WatchedCanvas {
             }
         };
 
+        let is_on_slide = element.closest(".slide").ok().flatten().is_some();
+        let slide_window = if is_on_slide { dom::window() } else { None };
+        let slide_resize = slide_window.map(|window| {
+            let size = Rc::clone(&size);
+            let on_resize = on_resize.clone();
+            EventListener::new(&window, "resize", move |_| {
+                let ElementSize { width, height, .. } = size.get();
+                on_resize((width as i32, height as i32));
+                idle_loop::wake();
+            })
+        });
+
         let watch = SizeWatch::start(element.clone(), on_resize.into())?;
-        Some(Self { element, size, _watch: watch })
+        Some(Self { element, size, _watch: watch, slide_resize })
     }
 }
 

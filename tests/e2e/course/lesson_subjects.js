@@ -4,22 +4,26 @@ async (number, subject) => {
     const problems = new Set();
     const find = selector => document.querySelector(selector);
     const findAll = selector => [...document.querySelectorAll(selector)];
-    const isShown = element => element?.checkVisibility({ visibilityProperty: true });
+    const isShown = element => element?.checkVisibility({ visibilityProperty: true, opacityProperty: isSlide });
     const textOf = element => element.innerText.trim().replace(/\s+/g, ' ');
 
+    const isSlide = Boolean(find('.slide'));
     const isPhone = innerWidth < 600;
+    const GUIDE = isSlide ? '.slide-band' : '.guide';
+    const LOGS = isSlide ? '.slide-logs' : '.log-panel';
+    const NEXT = isSlide ? '.slide-controls [aria-label=Next]' : '#guide-next';
 
     // The summary comes after every step.
     const position = () => ({
-        step: Number(find('.guide-step')?.textContent.match(/(\d+) of/)?.[1] ?? Infinity),
-        state: find('.guide')?.dataset.state,
+        step: Number(find(GUIDE)?.dataset.step ?? find('.guide-step')?.textContent.match(/(\d+) of/)?.[1] ?? Infinity),
+        state: find(GUIDE)?.dataset.state,
     });
 
     // The table and the cards measure themselves, so the layout takes a few frames to settle.
     const settle = async () => {
         const layout = () => JSON.stringify([
             position(),
-            findAll('.card, .guide, .log-panel, .log-panel th, .log-list li, .cited-rows').map(it => it.getBoundingClientRect()),
+            findAll(`.card, ${GUIDE}, ${LOGS}, ${LOGS} th, .log-list li, .cited-rows`).map(it => it.getBoundingClientRect()),
         ]);
         let previous;
         for (let stillFrames = 0; stillFrames < 2;) {
@@ -65,7 +69,7 @@ async (number, subject) => {
     };
 
     // Many of these ignore the pointer, so `elementFromPoint` wouldn't find them.
-    const COVERS = '.card, .client, .client-card, .card-badges > *, .message-callout, .timer-callout, .notice, .log-panel th:first-child';
+    const COVERS = `.card, .client, .client-card, .card-badges > *, .message-callout, .timer-callout, .notice, ${LOGS} th:first-child`;
     const coverOf = box => findAll(COVERS).find(it => isShown(it) && textOf(it) && !it.contains(box.owner)
         && !(it.matches('.card, .client, .client-card') && box.owner.closest('.card-badges, .message-callout, .client-outdated'))
         && overlaps(it.getBoundingClientRect(), box));
@@ -86,9 +90,19 @@ async (number, subject) => {
         else checkReadable(name, element);
     };
 
+    // A card doesn't clip its text, so text that's too long spills over its edge instead.
+    const checkContained = card => {
+        for (const box of textBoxes(card)) {
+            const hangsOnEdge = box.owner.closest('.card-badges, .client-outdated, .client-connection');
+            if (!hangsOnEdge && !isCutOff(box) && !contains(card.getBoundingClientRect(), box)) {
+                problems.add(`“${textOf(box.owner)}” spills out of the card of ${card.ariaLabel}`);
+            }
+        }
+    };
+
     // A node shows the keys in the step's text with their values, and a lock with its padlock.
     const checkKeys = () => {
-        const quoted = findAll('.guide-text code').map(it => textOf(it).split(' ')[0]);
+        const quoted = findAll('.guide-text code, .slide-paragraph code').map(it => textOf(it).split(' ')[0]);
         const isLockHeld = findAll('.client-belief:not([data-outdated])').some(it => textOf(it).includes('I hold'));
         for (const card of findAll('.card[id][data-status=running]')) {
             const owner = `on n${card.dataset.node}`;
@@ -149,19 +163,19 @@ async (number, subject) => {
 
     const checkEntries = () => {
         // While there are clients, a list takes the table's place.
-        const hasTable = isShown(find('.log-panel table'));
+        const hasTable = isShown(find(`${LOGS} table`));
         if (find('.client-card') && !hasTable) return checkListedEntries();
         if (isPhone) return checkEntriesOnCards();
         if (!hasTable) return problems.add("the log table isn't shown");
 
-        const lastIndex = Math.max(0, ...findAll('.log-panel .block').map(it => it.dataset.entry));
+        const lastIndex = Math.max(0, ...findAll(`${LOGS} .block`).map(it => it.dataset.entry));
         for (const index of upTo(lastIndex)) {
-            checkReadable(`the heading of entry ${index}`, find(`.log-panel th[data-entry="${index}"]`));
+            checkReadable(`the heading of entry ${index}`, find(`${LOGS} th[data-entry="${index}"]`));
         }
 
         // When a step is about more entries, or about the leader's progress, their terms are enough.
         const needsCommands = subject.entries.length <= 3 && !subject.progress;
-        for (const block of findAll('.log-panel [data-discussed] .block')) {
+        for (const block of findAll(`${LOGS} [data-discussed] .block`)) {
             const name = `entry ${block.dataset.entry}`;
             checkReadable(name, block);
             if (needsCommands && !block.querySelector('code')) problems.add(`${name} shows no command`);
@@ -169,20 +183,21 @@ async (number, subject) => {
     };
 
     const checkSubject = () => {
-        checkReadable('the guide', find('.guide'));
+        checkReadable('the guide', find(GUIDE));
         if (subject.history) return checkReadable('the history', find('.diagram'));
 
         // A node may have left the cluster, or not have joined it yet.
         for (const card of subject.nodes.map(node => find(`#card-${node}`)).filter(Boolean)) {
             checkReadable(`the card of n${card.dataset.node}`, card);
         }
+        if (isSlide) findAll('.card, .client-card').forEach(checkContained);
         if (subject.client) checkReadable('the client', find('.client[data-named]') ?? find('.client'));
         subject.clients.forEach(checkClient);
         checkKeys();
         if (subject.entries.length > 0) checkEntries();
         // A demonstration's indexes depend on when it began.
         if (subject.citesEntry) checkReadable('the entry', citedRows()[0]);
-        if (subject.progress && isPhone) {
+        if (subject.progress && (isPhone || isSlide)) {
             const notes = findAll('.card-notes span').filter(it => textOf(it).startsWith('next'));
             for (const note of [notes[0], ...notes]) checkReadable('the progress', note);
         } else if (subject.progress) {
@@ -202,15 +217,18 @@ async (number, subject) => {
 
         if (step > number) {
             // The step ended by itself just before the click that was meant to finish it.
-            find('.guide').dispatchEvent(new KeyboardEvent('keydown', { key: 'PageUp', bubbles: true }));
+            if (isSlide) find('.slide-controls [aria-label=Back]').click();
+            else find(GUIDE).dispatchEvent(new KeyboardEvent('keydown', { key: 'PageUp', bubbles: true }));
             continue;
         }
 
         const isAtRest = step === number && state !== 'waiting';
         if (isAtRest) checkSubject();
         isEndChecked = isAtRest && state !== 'asking';
+        // A slide stays at its last step.
+        if (isSlide && isEndChecked && !find('.slide-dots :not([data-done])')) return [...problems];
         // One click too many would end a demonstration for good, so its steps play out.
-        if (isAtRest || !subject.isDemonstration) find(state === 'asking' ? '.answer' : '#guide-next')?.click();
+        if (isAtRest || !subject.isDemonstration) find(state === 'asking' ? '.answer' : NEXT)?.click();
     }
-    return [...problems, `the lesson is stuck at “${textOf(find('.guide'))}”`];
+    return [...problems, `the lesson is stuck at “${textOf(find(GUIDE))}”`];
 }

@@ -50,7 +50,7 @@ fn problems(view: &View, subject: &Subject, has_logs: bool) -> Vec<&'static str>
     let checks = [
         (parts.iter().enumerate().any(is_covered), "something is covered"),
         (layout.density.is_small(), "the cards are too small"),
-        (areas.card_rows != needs.card_rows, "a key has no row"),
+        (!clients.is_empty() && areas.card_rows != needs.card_rows, "a client's key has no row"),
         (layout.client_row.cards().len() < clients.len(), "a client has no card"),
         (!shows_entries(&nodes, subject, areas.logs), "an entry isn't shown"),
     ];

@@ -73,12 +73,18 @@ pub fn picture_layout(
     };
     let frame_for = |card_rows| frame_for(card_rows).above_clients(client_row.height);
 
-    // A second key is given up before the cards get too small to read from afar.
-    let one_key = CardRows { keys: needs.card_rows.keys.min(1), ..needs.card_rows };
-    let with_large_cards = |rows: CardRows| {
-        large_card_sizes(rows).into_iter().find_map(|size| arrange(frame_for(rows), nodes, size))
+    // Clients often work with two keys, such as a lock and what it protects. Without clients, full
+    // cards matter more than a second key.
+    let all_rows = needs.card_rows;
+    let one_key = CardRows { keys: all_rows.keys.min(1), ..all_rows };
+    let with_best_of = |size_count: usize, rows: CardRows| {
+        let mut sizes = large_card_sizes(rows).into_iter().take(size_count);
+        sizes.find_map(|size| arrange(frame_for(rows), nodes, size))
     };
-    let layout = [needs.card_rows, one_key].into_iter().find_map(with_large_cards);
+    let layout = with_best_of(1, all_rows)
+        .or_else(|| if clients.is_empty() { with_best_of(1, one_key) } else { None })
+        .or_else(|| with_best_of(usize::MAX, all_rows))
+        .or_else(|| with_best_of(usize::MAX, one_key));
     let layout = layout.unwrap_or_else(|| {
         let is_compact = |size: &CardSize| size.density == Density::Compact;
         Layout::with_sizes(frame_for(CardRows { others: 0, ..one_key }), nodes, &is_compact, 0.0)
@@ -199,6 +205,7 @@ fn shapes(count: usize) -> &'static [&'static [Point]] {
         4 => &[&[(1.0, -1.0), (1.0, 1.0), (-1.0, 1.0), (-1.0, -1.0)]],
         5 => &[
             &[(0.0, -1.0), (1.0, -0.1), (0.68, 1.0), (-0.68, 1.0), (-1.0, -0.1)],
+            &[(0.0, -1.0), (1.0, 0.0), (0.68, 1.0), (-0.68, 1.0), (-1.0, 0.0)],
             // An arch needs only two rows, which leaves room for the clients' cards.
             &[(0.0, -1.0), (1.0, -0.8), (0.68, 1.0), (-0.68, 1.0), (-1.0, -0.8)],
         ],

@@ -1,0 +1,134 @@
+//! Chooses what a slide's band says. It has room for one paragraph, so an explanation replaces its
+//! question instead of following it.
+
+use kvorum_course::{Caption, Outcome, Question, StepProblem};
+use kvorum_playground::view::StoryPage;
+use kvorum_render::format::sentences::{abridged, sentence};
+
+use crate::features::course::story::needs_caption;
+use crate::model::guide::is_lesson_disturbed;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BandContent {
+    pub(crate) paragraph: String,
+    pub(crate) choices: Vec<Choice>,
+    /// A short remark beside the dots.
+    pub(crate) remark: Option<Remark>,
+    pub(crate) phase: Phase,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Choice {
+    /// The position among all of the question's choices.
+    pub(crate) index: usize,
+    pub(crate) label: String,
+    pub(crate) mark: Option<Mark>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mark {
+    /// The user chose it, and the step is still playing.
+    Pending,
+    Right,
+    Wrong,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Remark {
+    pub(crate) text: String,
+    pub(crate) is_problem: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Playing,
+    #[default]
+    AtRest,
+    Asking,
+    Answered,
+    /// The user has changed a lesson's run, so the lesson waits to be resumed.
+    Disturbed,
+}
+
+impl BandContent {
+    /// `narration` is the caption that describes what has just happened in the cluster.
+    pub(crate) fn of_run(narration: String, is_playing: bool) -> Self {
+        let paragraph =
+            if narration.is_empty() { "Nothing has happened yet.".to_string() } else { narration };
+        let phase = if is_playing { Phase::Playing } else { Phase::AtRest };
+        Self { paragraph, choices: Vec::new(), remark: None, phase }
+    }
+
+    pub(crate) fn of_story(page: &StoryPage, narration: String, is_playing: bool) -> Self {
+        let needs_narration = needs_caption(page, is_playing);
+        Self {
+            remark: needs_narration.then_some(Remark { text: narration, is_problem: false }),
+            ..Self::of_run(page.text.clone(), is_playing)
+        }
+    }
+
+    pub(crate) fn of_lesson(caption: &Caption, narration: String) -> Self {
+        let is_playing = caption.is_waiting && caption.trouble.is_none();
+        let step = Self {
+            remark: caption.trouble.as_ref().map(describe_problem),
+            ..Self::of_run(caption.sentence.clone(), is_playing)
+        };
+
+        // The step's sentence may no longer be true, and the class wants to know what happens now.
+        if is_lesson_disturbed(caption) {
+            let paragraph = if narration.is_empty() { step.paragraph } else { narration };
+            return Self { paragraph, phase: Phase::Disturbed, ..step };
+        }
+
+        let Some(question) = &caption.question else { return step };
+        let Some(prediction) = &question.prediction else {
+            return Self { choices: choices(question, None), phase: Phase::Asking, ..step };
+        };
+        match &prediction.outcome {
+            None => Self { choices: choices(question, prediction.chosen), ..step },
+            Some(outcome) => step.answered(question, prediction.chosen, outcome),
+        }
+    }
+
+    /// Keeps only the right choice and the user's, and explains the outcome.
+    fn answered(self, question: &Question, chosen: Option<usize>, outcome: &Outcome) -> Self {
+        let Some(right) = outcome.right else {
+            let paragraph = "The run was changed, so none of the answers apply.".to_string();
+            return Self { paragraph, phase: Phase::Answered, ..self };
+        };
+
+        let mut choices = choices(question, None);
+        choices.retain(|choice| choice.index == right || Some(choice.index) == chosen);
+        for choice in &mut choices {
+            choice.mark = Some(if choice.index == right { Mark::Right } else { Mark::Wrong });
+        }
+
+        let reason = question.feedback.clone().or_else(|| question.because.clone());
+        let deciding_event = || outcome.because.as_ref().map(|event| abridged(&event.plain));
+        let paragraph = reason.or_else(deciding_event).unwrap_or(self.paragraph);
+        Self { paragraph, choices, phase: Phase::Answered, ..self }
+    }
+}
+
+fn choices(question: &Question, chosen: Option<usize>) -> Vec<Choice> {
+    let choice = |(index, label): (usize, &String)| Choice {
+        index,
+        label: label.clone(),
+        mark: (Some(index) == chosen).then_some(Mark::Pending),
+    };
+    question.choices.iter().enumerate().map(choice).collect()
+}
+
+fn describe_problem(problem: &StepProblem) -> Remark {
+    let (text, is_problem) = match problem {
+        StepProblem::Disturbed => ("You changed this run.".to_string(), false),
+        StepProblem::Broken(_) => {
+            ("The cluster paused because a property was violated.".to_string(), true)
+        }
+        StepProblem::Late(_) => ("This step is taking longer than expected.".to_string(), true),
+        StepProblem::Refused(reason) => {
+            (format!("This step can no longer run. {}", sentence(reason)), true)
+        }
+    };
+    Remark { text, is_problem }
+}
