@@ -12,7 +12,7 @@ pub(crate) mod header;
 mod layout;
 mod overlays;
 pub(crate) mod runtime;
-pub(crate) mod slide;
+mod slide;
 mod views;
 
 use std::rc::Rc;

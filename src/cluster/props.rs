@@ -221,9 +221,9 @@ impl ClusterSnapshot {
         }
 
         let nodes: Vec<&NodeView> = self.nodes.iter().map(Rc::as_ref).collect();
-        let no_keys = CardKeys::default();
-        let keys = self.keys.as_ref().unwrap_or(&no_keys);
-        store_rows(&nodes, self.committed.as_ref(), keys, max_rows)
+        let discussed = self.subject.keys.clone();
+        let keys = CardKeys { discussed, ..self.keys.clone().unwrap_or_default() };
+        store_rows(&nodes, self.committed.as_ref(), &keys, max_rows)
     }
 
     /// Whether the cards give the line of their logs to a second key. Clients often work with two,

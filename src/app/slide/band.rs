@@ -24,18 +24,18 @@ use crate::ui::widgets::text::marked_text::formatted_text;
 const MAX_DOTS: usize = 30;
 
 #[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    pub(crate) content: BandContent,
+pub(super) struct Props {
+    pub(super) session: Session,
+    pub(super) content: BandContent,
     /// `None` for a cluster that just runs.
-    pub(crate) steps: Option<SlideSteps>,
+    pub(super) steps: Option<SlideSteps>,
     /// Further controls, which appear along with the band's own.
     #[prop_or_default]
-    pub(crate) children: Html,
+    pub(super) children: Html,
 }
 
 #[component]
-pub(crate) fn SlideBand(Props { session, content, steps, children }: &Props) -> Html {
+pub(super) fn SlideBand(Props { session, content, steps, children }: &Props) -> Html {
     let BandContent { paragraph, choices, remark, phase } = content;
     let labels: Vec<String> = choices.iter().map(|choice| choice.label.clone()).collect();
     let band = Band::fit(paragraph, &labels, steps.is_some());

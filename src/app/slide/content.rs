@@ -9,24 +9,24 @@ use crate::features::course::story::needs_caption;
 use crate::model::guide::is_lesson_disturbed;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct BandContent {
-    pub(crate) paragraph: String,
-    pub(crate) choices: Vec<Choice>,
+pub(super) struct BandContent {
+    pub(super) paragraph: String,
+    pub(super) choices: Vec<Choice>,
     /// A short remark beside the dots.
-    pub(crate) remark: Option<Remark>,
-    pub(crate) phase: Phase,
+    pub(super) remark: Option<Remark>,
+    pub(super) phase: Phase,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Choice {
+pub(super) struct Choice {
     /// The position among all of the question's choices.
-    pub(crate) index: usize,
-    pub(crate) label: String,
-    pub(crate) mark: Option<Mark>,
+    pub(super) index: usize,
+    pub(super) label: String,
+    pub(super) mark: Option<Mark>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mark {
+pub(super) enum Mark {
     /// The user chose it, and the step is still playing.
     Pending,
     Right,
@@ -34,13 +34,13 @@ pub(crate) enum Mark {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Remark {
-    pub(crate) text: String,
-    pub(crate) is_problem: bool,
+pub(super) struct Remark {
+    pub(super) text: String,
+    pub(super) is_problem: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(super) enum Phase {
     Playing,
     #[default]
     AtRest,
@@ -52,14 +52,14 @@ pub(crate) enum Phase {
 
 impl BandContent {
     /// `narration` is the caption that describes what has just happened in the cluster.
-    pub(crate) fn of_run(narration: String, is_playing: bool) -> Self {
+    pub(super) fn of_run(narration: String, is_playing: bool) -> Self {
         let paragraph =
             if narration.is_empty() { "Nothing has happened yet.".to_string() } else { narration };
         let phase = if is_playing { Phase::Playing } else { Phase::AtRest };
         Self { paragraph, choices: Vec::new(), remark: None, phase }
     }
 
-    pub(crate) fn of_story(page: &StoryPage, narration: String, is_playing: bool) -> Self {
+    pub(super) fn of_story(page: &StoryPage, narration: String, is_playing: bool) -> Self {
         let needs_narration = needs_caption(page, is_playing);
         Self {
             remark: needs_narration.then_some(Remark { text: narration, is_problem: false }),
@@ -67,7 +67,7 @@ impl BandContent {
         }
     }
 
-    pub(crate) fn of_lesson(caption: &Caption, narration: String) -> Self {
+    pub(super) fn of_lesson(caption: &Caption, narration: String) -> Self {
         let is_playing = caption.is_waiting && caption.trouble.is_none();
         let step = Self {
             remark: caption.trouble.as_ref().map(describe_problem),
@@ -131,4 +131,69 @@ fn describe_problem(problem: &StepProblem) -> Remark {
         }
     };
     Remark { text, is_problem }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_course::{Prediction, Slug};
+
+    use super::*;
+
+    /// A question whose second choice is right.
+    fn question(prediction: Option<Prediction>) -> Caption {
+        Caption {
+            id: Slug::new("quiz").unwrap(),
+            title: "A quiz".to_string(),
+            sentence: "Is it committed?".to_string(),
+            number: 1,
+            of: 2,
+            is_waiting: false,
+            trouble: None,
+            is_autoplaying: false,
+            question: Some(Question {
+                choices: ["Yes", "No", "Later"].map(String::from).to_vec(),
+                feedback: None,
+                because: Some("It's from an earlier term.".to_string()),
+                prediction,
+            }),
+            notes: Vec::new(),
+            next: None,
+            after: Vec::new(),
+        }
+    }
+
+    fn marks(content: &BandContent) -> Vec<(&str, Option<Mark>)> {
+        content.choices.iter().map(|choice| (choice.label.as_str(), choice.mark)).collect()
+    }
+
+    #[test]
+    fn a_question_hides_its_answer_until_the_step_has_played() {
+        let guess = Prediction { chosen: Some(0), outcome: None };
+
+        let content = BandContent::of_lesson(&question(Some(guess)), String::new());
+
+        assert_eq!(content.paragraph, "Is it committed?");
+        assert_eq!(marks(&content), [("Yes", Some(Mark::Pending)), ("No", None), ("Later", None)]);
+    }
+
+    #[test]
+    fn an_answered_question_shows_the_guess_the_right_choice_and_the_reason() {
+        let outcome = Outcome { right: Some(1), because: None, events: Vec::new() };
+        let guess = Prediction { chosen: Some(0), outcome: Some(outcome) };
+
+        let content = BandContent::of_lesson(&question(Some(guess)), String::new());
+
+        assert_eq!(content.paragraph, "It's from an earlier term.");
+        assert_eq!(marks(&content), [("Yes", Some(Mark::Wrong)), ("No", Some(Mark::Right))]);
+    }
+
+    #[test]
+    fn a_changed_run_is_narrated_and_takes_no_answer() {
+        let caption = Caption { trouble: Some(StepProblem::Disturbed), ..question(None) };
+
+        let content = BandContent::of_lesson(&caption, "n1 has crashed.".to_string());
+
+        assert_eq!(content.paragraph, "n1 has crashed.");
+        assert!(content.choices.is_empty());
+    }
 }

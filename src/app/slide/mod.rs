@@ -3,8 +3,8 @@
 //! `crates/render/src/geometry/slide` decides where everything goes, and `styles/app/slide.css`
 //! scales the result to fit the frame. [`content`] chooses the band's text, and [`band`] renders it.
 
-pub(crate) mod band;
-pub(crate) mod content;
+mod band;
+mod content;
 
 use std::rc::Rc;
 

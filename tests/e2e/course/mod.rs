@@ -13,6 +13,7 @@ mod practice;
 mod practice_homework;
 mod protocols;
 mod quiz;
+mod slide_subjects;
 mod teacher_tools;
 mod walkthroughs;
 mod worksheets;
