@@ -19,7 +19,7 @@ use crate::cluster::props::ClusterSnapshot;
 use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
 
 /// What a slide asks of the cluster view.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 pub(crate) struct SlideOptions {
     pub(crate) logs_matter: bool,
     pub(crate) follows_lesson: bool,

@@ -112,12 +112,7 @@ pub(crate) fn split_view(
             { cluster_view }
             if let Some(other) = other {
                 { branch_heading(&names.other, &other.view, other_now(&other.view)) }
-                <ReadOnlyCluster
-                    frame={frame.clone()}
-                    name={names.other}
-                    branch={other.clone()}
-                    is_on_slide={session.state().appearance.screen.is_slide()}
-                />
+                <ReadOnlyCluster frame={frame.clone()} name={names.other} branch={other.clone()} />
             } else {
                 { branch_picker(session, view) }
             }
@@ -297,15 +292,13 @@ struct Props {
     /// The branch's name.
     name: AttrValue,
     branch: OtherBranch,
-    is_on_slide: bool,
 }
 
 /// Renders the second cluster view, which has no buttons, popups, or gestures.
 #[component]
 fn ReadOnlyCluster(props: &Props) -> Html {
     let OtherBranch { view, nodes, requests } = &props.branch;
-    let mut view = ClusterSnapshot::new(view, nodes, requests, None, Subject::default());
-    view.slide = props.is_on_slide.then(Rc::default);
+    let view = ClusterSnapshot::new(view, nodes, requests, None, Subject::default());
 
     let container = use_node_ref();
     let initial_size = (0, 0);
@@ -373,8 +366,6 @@ fn read_only_card(
             notes={view.notes(node.id, false)}
             membership={view.membership(node.id)}
             density={layout.density}
-            omits_log={props.is_on_slide}
-            is_on_slide={props.is_on_slide}
             side={side.map(side_letter)}
             is_side_labeled={!placement.are_sides_apart}
             other_branch={props.name.clone()}

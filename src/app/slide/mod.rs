@@ -32,7 +32,6 @@ use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::SLIDE;
-use crate::ui::widgets::note::action_note;
 
 impl App {
     /// Renders the whole page. `notices` float over the slide, and `overlays` are the parts that
@@ -41,7 +40,6 @@ impl App {
     pub(super) fn slide(&self, state: &AppState, notices: Html, overlays: Html) -> Html {
         deferred_styles::require();
 
-        let session = self.session();
         let subject = self.subject(state);
         let shows_history = state.main_view.view_mode == ViewMode::Clients && subject.history;
 
@@ -56,10 +54,7 @@ impl App {
                     <h1 class="hidden">{ "Kvorum" }</h1>
                     <div class="slide-picture">{ self.slide_picture(state, &subject) }</div>
                     { self.slide_band(state) }
-                    <div class="slide-notices">
-                        { notices }
-                        { action_note(session, &state.main_view.note) }
-                    </div>
+                    <div class="slide-notices">{ notices }</div>
                 </div>
                 { overlays }
             </div>
@@ -72,7 +67,7 @@ impl App {
         let render_cluster = || {
             let mut props = self.cluster_area_props(state);
             props.view.slide = Some(Rc::new(SlideOptions {
-                logs_matter: view_mode == ViewMode::Cluster && self.logs_matter(state),
+                logs_matter: self.logs_matter(state),
                 follows_lesson: state.activity.is_course(),
                 naming: state.played_board().map(|board| Draft::parse(board).naming()),
             }));

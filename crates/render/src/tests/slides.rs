@@ -1,6 +1,6 @@
 //! Checks that a slide has room for whatever a lesson's step or a demonstration's is about.
 
-use kvorum_course::{LESSONS, Lesson, LessonStep, LessonTranscript};
+use kvorum_course::{Entry, LESSONS, Lesson, LessonStep, LessonTranscript, REMEDIES, STORIES};
 use kvorum_playground::director::Demonstration;
 use kvorum_playground::view::{NodeView, StoryMove, Subject, View};
 use kvorum_playground::{Input, Playground, demonstrations};
@@ -97,8 +97,19 @@ fn every_lessons_text_fits_in_the_usual_band_with_a_large_font() {
 
 #[test]
 fn the_subject_of_every_lessons_step_has_room_on_a_slide() {
+    assert_subjects_have_room(LESSONS);
+}
+
+#[test]
+#[ignore = "thorough"]
+fn the_subject_of_every_storys_step_has_room_on_a_slide() {
+    assert_subjects_have_room(STORIES);
+    assert_subjects_have_room(REMEDIES);
+}
+
+fn assert_subjects_have_room(entries: &[Entry]) {
     let mut found = Vec::new();
-    for entry in LESSONS {
+    for entry in entries {
         // A program needs an engine, so only the browser's test covers those lessons.
         let lesson = Lesson::parse(entry.text).unwrap();
         if lesson.has_program() {
