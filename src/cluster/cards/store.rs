@@ -1,6 +1,8 @@
 //! The keys and values on a card.
 
+use kvorum_playground::view::labels::revision_label;
 use kvorum_playground::view::{NodeView, RoleView};
+use kvorum_raft::store::Revision;
 use kvorum_render::content::{KeyRow, Staleness, StoreRows};
 use yew::{Html, html};
 
@@ -126,7 +128,7 @@ fn expiry(node: &NodeView, row: &KeyRow) -> Option<Html> {
                 class="pair-expiry"
                 title={format!("Revision {revision}, which expires")}
             >
-                { format!(" #{revision}") }
+                { format!(" {}", revision_label(Revision(revision))) }
             </span>
         </>
     })
