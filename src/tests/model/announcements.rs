@@ -292,6 +292,20 @@ fn a_lesson_is_told_as_step_then_choices_then_events_then_verdict() {
 }
 
 #[test]
+fn a_slide_announces_its_step_and_then_the_captions_of_what_the_user_does() {
+    let mut listener = Listener::open("?embed=slide&lesson=one-copy&step=2");
+    listener.render();
+    listener.wait(20_000);
+    assert!(listener.take_heard().starts_with("Step 2 of 10."));
+
+    listener.send(Input::Act(action("kill n1")));
+    listener.wait(30_000);
+
+    let caption = listener.seen.last().unwrap();
+    assert!(listener.heard.contains(caption), "{caption} isn't in {:?}", listener.heard);
+}
+
+#[test]
 fn a_demonstration_is_told_page_by_page() {
     let mut listener = Listener::with_leader("?nodes=3&seed=1");
 

@@ -52,6 +52,7 @@ impl Announcer {
         // The sentences follow the order of the story: what to watch, what happens, and the verdict.
         if let Some(step) = if_changed(narration.step.as_ref(), self.narration.step.as_ref()) {
             self.queue.push(Kind::Guide, step.text.clone());
+            self.held_responses.clear();
             self.narration.choices = None;
             self.narration.outcome = None;
         } else if news.has_jumped && !state.is_mirror() && !narration.hides_cluster {

@@ -16,6 +16,7 @@ use crate::features::course::story::needs_caption;
 use crate::model::AppState;
 use crate::model::class::participant::{Connection, ParticipantView};
 use crate::model::guide::activity::Activity;
+use crate::model::guide::is_lesson_disturbed;
 use crate::model::layout::screen::Mode;
 
 #[derive(Default)]
@@ -140,6 +141,14 @@ impl Narration {
 
         let text = format!("Step {} of {}. {}", caption.number, caption.of, caption.sentence);
         self.step = Some(Step { text, run: Some(state.playground.run_id()) });
+
+        // Once the user has changed the run, the answers are gone, and a slide goes on with captions.
+        if is_lesson_disturbed(&caption) {
+            if state.appearance.screen.is_slide() {
+                self.add_caption(state);
+            }
+            return;
+        }
 
         let Some(question) = &caption.question else { return };
         if caption.asks() {
