@@ -8,8 +8,11 @@ use kvorum_playground::view::{ClientButton, ClientView, Status};
 use kvorum_raft::store::{Command, Key, LimitError, Value};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ActorAction, Consistency, LockedWrite, Operation, Routine};
-use web_sys::SubmitEvent;
-use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state_eq};
+use web_sys::{HtmlInputElement, SubmitEvent};
+use yew::{
+    Callback, Html, NodeRef, Properties, UseStateHandle, component, html, use_node_ref,
+    use_state_eq,
+};
 
 use super::menu::action_item;
 use super::{CardControls, action_for};
@@ -39,16 +42,22 @@ pub(super) fn Orders(props: &Props) -> Html {
     let Props { session, client, controls } = props;
     let key = use_state_eq(String::new);
     let value = use_state_eq(String::new);
+    let key_field = use_node_ref();
+    let value_field = use_node_ref();
     let problem = use_state_eq(|| None::<String>);
     if client.status == Status::Down {
         return Html::default();
     }
 
     let send = |verb| {
-        let action = request(verb, &key, &value).map(|it| action_for(client, it));
+        let client = Rc::clone(client);
+        let fields = [key_field.clone(), value_field.clone()];
         let captured = (session.clone(), controls.on_open.clone(), problem.setter());
         callback(captured, move |(session, on_open, problem), ()| {
-            let result = action.clone().and_then(|action| {
+            // The last render can be several keystrokes behind the fields.
+            let [key, value] = fields.each_ref().map(text_in);
+            let result = request(verb, &key, &value).and_then(|request| {
+                let action = action_for(&client, request);
                 action.map_or(Ok(()), |action| session.apply(Input::Act(action)))
             });
             match result {
@@ -75,8 +84,8 @@ pub(super) fn Orders(props: &Props) -> Html {
                 aria-label={format!("Send as {}", client.name)}
                 {onsubmit}
             >
-                { text_field("Key", &client.name, &key, &problem, Some("client-keys")) }
-                { text_field("Value", &client.name, &value, &problem, None) }
+                { text_field("Key", &client.name, &key_field, &key, &problem, Some("client-keys")) }
+                { text_field("Value", &client.name, &value_field, &value, &problem, None) }
                 <datalist id="client-keys">{ key_options(session) }</datalist>
                 <div>
                     <button type="submit" class="button compact">{ "Set" }</button>
@@ -91,9 +100,14 @@ pub(super) fn Orders(props: &Props) -> Html {
     }
 }
 
+fn text_in(field: &NodeRef) -> String {
+    field.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default()
+}
+
 fn text_field(
     label: &'static str,
     client_name: &str,
+    field: &NodeRef,
     text: &UseStateHandle<String>,
     problem: &UseStateHandle<Option<String>>,
     list: Option<&'static str>,
@@ -105,6 +119,7 @@ fn text_field(
     });
     html! {
         <input
+            ref={field.clone()}
             class="compact"
             aria-label={format!("{label} for {client_name}")}
             placeholder={label.to_lowercase()}

@@ -147,6 +147,13 @@ async fn a_client_sends_requests_from_its_menu_and_from_the_request_bar() -> Out
             page.click("button", "Add 1 to visits").await?;
             page.wait_for_text_in("region", "Log", "visits = 1").await?;
 
+            // Enter sends everything that was typed, even before the menu is drawn again.
+            page.wait_for_text_in("group", "Ada", "wrote 1").await?;
+            page.click("button", "Actions for Ada").await?;
+            page.fill("Key for Ada", "job").await?;
+            page.press_keys(Key::Tab + "pending" + Key::Enter).await?;
+            page.wait_for_text_in("region", "Log", "job = pending").await?;
+
             // A paused client says why it can't send, and a removed one is no longer chosen.
             page.click("button", "Pause Ada").await?;
             page.click("button", "Get").await?;
