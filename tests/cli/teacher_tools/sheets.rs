@@ -1,5 +1,7 @@
 //! The sheets of lessons, and their answer keys.
 
+use std::sync::LazyLock;
+
 use expect_test::expect;
 use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::escaped;
@@ -10,6 +12,13 @@ fn worksheet_for(text: &str) -> Result<Worksheet, String> {
     let lesson = Lesson::parse(text).expect("a lesson");
     Worksheet::of(&lesson)
 }
+
+/// The ID and the worksheet of every built-in lesson, for the tests that inspect their pictures.
+static STUDENT_SHEETS: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
+    let render = |entry: &Entry| sheet(&worksheet_for(entry.text).unwrap(), Reader::Student);
+    LESSONS.iter().map(|entry| (entry.id, render(entry))).collect()
+});
 
 #[test]
 fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers() {
@@ -126,7 +135,7 @@ fn html_in_a_custom_lesson_is_escaped_in_its_answer_key() {
 fn a_lesson_whose_question_has_no_correct_answer_gets_no_worksheet() {
     let error = worksheet_for(&custom_lesson("n3 is down")).unwrap_err();
 
-    expect!["no answer to step 2 comes true"].assert_eq(&error);
+    expect!["step 2: no choice is true at the end of the step (choice 1: n2 is a follower; choice 2: n3 is a leader)"].assert_eq(&error);
 }
 
 /// The width of a sheet's column on A4 paper, in points.
@@ -156,11 +165,9 @@ fn smallest_printed_text(sheet: &str) -> f64 {
 
 #[test]
 fn the_pictures_of_every_lesson_print_at_8_points_or_more() {
-    kvorum_sim::program::install(&kvorum_js::JavaScript);
-    for entry in LESSONS {
-        let size =
-            smallest_printed_text(&sheet(&worksheet_for(entry.text).unwrap(), Reader::Student));
-        assert!((8.0..20.0).contains(&size), "{}: {size} pt", entry.id);
+    for (id, html) in &*STUDENT_SHEETS {
+        let size = smallest_printed_text(html);
+        assert!((8.0..20.0).contains(&size), "{id}: {size} pt");
     }
 }
 
@@ -192,4 +199,48 @@ fn a_question_about_the_history_prints_its_chart_without_the_outcome() {
     assert!(pictures[0].contains("c1: set Rome") && pictures[0].contains("c2: set Lima"));
     // The first question is about c3's read, so only the second chart may show it.
     assert!(!pictures[0].contains("c3:") && pictures[1].contains("c3: get → Rome"));
+}
+
+/// The caption after a question may give its answer away, but the next question needs the crash.
+#[test]
+fn a_worksheet_reports_a_crash_between_two_questions_without_the_caption() {
+    let text = "# T\n#\n#id t\n#chapter t\ncluster 3 seed 1\n#: Intro.\ntimeout n1\nwait leader\n\
+        #predict Who leads?\n#choice n1 :: leader n1\n#choice n2 :: leader n2\nwait 10ms\n\
+        #: It was n1, of course.\nset city Rome\nkill n3\nwait 10ms\n\
+        #predict Who is left?\n#choice n2 :: right\n#choice n3 :: wrong\nwait 1ms\n";
+
+    let worksheet = worksheet_for(text).unwrap();
+
+    expect!["Saved: `city = Rome`. n3 is killed and loses everything that wasn't saved to disk."]
+        .assert_eq(&worksheet.questions[1].before.join("\n"));
+    assert!(!sheet(&worksheet, Reader::Student).contains("of course"));
+}
+
+#[test]
+fn no_badge_on_a_worksheet_is_shortened_or_leaves_its_picture() {
+    let number = |node: Node, name| node.attribute(name).map_or(0.0, |it| it.parse().unwrap());
+    let is_badge = |node: &Node| node.has_tag_name("rect") && node.attribute("rx") == Some("8");
+
+    let mut badge_count = 0;
+    let mut cut_off = Vec::new();
+    for (id, html) in &*STUDENT_SHEETS {
+        let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
+        let document = Document::parse_with_options(html, options).unwrap();
+
+        for badge in document.descendants().filter(is_badge) {
+            let picture = badge.ancestors().find(|node| node.has_tag_name("svg")).unwrap();
+            let is_inside = [("x", "width"), ("y", "height")].into_iter().all(|(start, size)| {
+                let start: f64 = number(badge, start);
+                start >= 0.0 && start + number(badge, size) <= number(picture, size)
+            });
+            let text = badge.next_sibling_element().and_then(|node| node.text()).unwrap_or("");
+            if !is_inside || text.ends_with('…') {
+                cut_off.push(format!("{id}: {text}"));
+            }
+            badge_count += 1;
+        }
+    }
+
+    assert_eq!(cut_off, [""; 0]);
+    assert!(badge_count > 0);
 }

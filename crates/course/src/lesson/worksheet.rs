@@ -1,12 +1,17 @@
 //! Collects a lesson's questions and their answers for a printable worksheet. The lesson has to be
 //! run for this, because its file usually doesn't say which answers are right.
 
+use std::collections::BTreeSet;
+
 use kvorum_playground::Input;
 use kvorum_playground::view::{ClusterViewFacts, View};
 use kvorum_script::Command;
+use kvorum_sim::cluster::{FactKind, Topic};
 
 use crate::course_file::lesson::{Heading, Lesson, LessonStep};
+use crate::lesson::check::check_steps;
 use crate::lesson::rehearsal::{ClientHistory, LessonTranscript};
+use crate::lesson::summary::LoggedEvent;
 
 /// The questions of a lesson, with their answers.
 #[derive(Debug)]
@@ -17,7 +22,7 @@ pub struct Worksheet {
 
 #[derive(Debug)]
 pub struct WorksheetQuestion {
-    /// The captions of the steps that lead up to the question.
+    /// What happens in the steps that lead up to the question, one paragraph for each.
     pub before: Vec<String>,
     /// The cluster at the time of the question.
     pub view: View,
@@ -41,8 +46,9 @@ pub struct WorksheetQuestion {
 impl Worksheet {
     /// Runs a lesson and collects its questions.
     ///
-    /// Fails at the first step that can't be run, or whose question has no right answer.
+    /// Fails with a list of the lesson's mistakes, if it has any.
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
+        check_steps(lesson).map_err(|mistakes| mistakes.to_string())?;
         let played_steps = LessonTranscript::run(lesson).into_all_steps()?;
 
         let mut questions: Vec<WorksheetQuestion> = Vec::new();
@@ -67,9 +73,12 @@ impl Worksheet {
                     notes,
                 });
             } else if may_reveal_answer && let Some(question) = questions.last_mut() {
-                // Keep this caption off the students' sheet.
+                // Keep this caption off the students' sheet. If the step acts on the cluster, the
+                // next question may depend on that, so report its events instead.
                 if step.inputs.iter().all(is_passive) {
                     question.after = Some(sentence);
+                } else {
+                    lead_in.extend(recap(&played.events));
                 }
             } else {
                 lead_in.push(sentence);
@@ -82,6 +91,28 @@ impl Worksheet {
         }
         Ok(Self { heading: lesson.heading.clone(), questions })
     }
+}
+
+/// Reports a step's faults, repairs, changed rules, new leaders, and requests. Returns `None` if
+/// it has none of these.
+fn recap(events: &[LoggedEvent]) -> Option<String> {
+    // A request that has ended is reported by its response, and any other by its first hop.
+    let ended_request = |event: &LoggedEvent| match event.fact {
+        Some(FactKind::Answered { id, .. }) => Some(id),
+        _ => None,
+    };
+    let mut reported_requests: BTreeSet<_> = events.iter().filter_map(ended_request).collect();
+
+    let matters = |event: &&LoggedEvent| match event.fact {
+        Some(FactKind::Request { id, .. }) => reported_requests.insert(id),
+        Some(FactKind::Switched(..) | FactKind::Started(_) | FactKind::Answered { .. }) => true,
+        Some(FactKind::Actor(_)) => true,
+        _ => event.sentence.topic == Topic::Fault || event.sentence.headline,
+    };
+
+    let sentences: Vec<&str> =
+        events.iter().filter(matters).map(|it| &*it.sentence.plain).collect();
+    if sentences.is_empty() { None } else { Some(sentences.join(" ")) }
 }
 
 /// Whether an input only waits or checks, without acting on the cluster.

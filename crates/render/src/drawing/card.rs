@@ -14,6 +14,7 @@ use crate::display_list::partition::side_token;
 use crate::format::words::{blocked_words, empty_log_words, side_letter};
 use crate::geometry::Point;
 use crate::geometry::layout::{Density, Rect};
+use crate::geometry::slide::text_width;
 
 // Sizes in pixels.
 const CORNER_RADIUS: f64 = 12.0;
@@ -89,21 +90,23 @@ impl Card<'_> {
         self.place.top() + self.place.height
     }
 
+    pub(super) fn draw_halo(&self, svg: &mut Svg, color: &str) {
+        let Rect { x, y, width, height } = *self.place;
+        let halo = Rect::around(x, y, (width + HALO_WIDTH, height + HALO_WIDTH));
+        let paint = format!(
+            "fill=\"none\" stroke=\"{color}\" stroke-width=\"{HALO_WIDTH}\" stroke-opacity=\"0.24\""
+        );
+        svg.rect(&halo, CORNER_RADIUS + HALO_WIDTH / 2.0, &paint);
+    }
+
     /// Draws the background and the border, and a candidate's halo.
-    fn draw_frame(&self, svg: &mut Svg) {
+    pub(super) fn draw_frame(&self, svg: &mut Svg) {
         const DASHED: &str = "stroke-dasharray=\"5 4\"";
         const THICK: &str = "stroke-width=\"2\"";
 
         let term_color = svg.colors.term(self.node.term);
-        let has_halo = self.active_role() == Some(RoleView::Candidate);
-        if has_halo {
-            let Rect { x, y, width, height } = *self.place;
-            let halo = Rect::around(x, y, (width + HALO_WIDTH, height + HALO_WIDTH));
-            let paint = format!(
-                "fill=\"none\" stroke=\"{term_color}\" stroke-width=\"{HALO_WIDTH}\" \
-                 stroke-opacity=\"0.24\""
-            );
-            svg.rect(&halo, CORNER_RADIUS + HALO_WIDTH / 2.0, &paint);
+        if self.active_role() == Some(RoleView::Candidate) {
+            self.draw_halo(svg, term_color);
         }
 
         let color = |name| svg.colors.get(name);
@@ -149,16 +152,31 @@ impl Card<'_> {
         if self.notes.is_empty() {
             return None;
         }
-        let notes = Vec::from_iter(self.notes.iter().map(|note| note.text.as_str())).join(", ");
         let has_free_row = store_bottom + ROW_HEIGHT <= body_bottom && self.node.program.is_none();
         if !has_free_row {
-            return Some(notes);
+            return Some(self.notes_for_tag());
         }
 
+        let notes = Vec::from_iter(self.notes.iter().map(|note| note.text.as_str())).join(", ");
         let notes = truncate(&notes, SMALL_TEXT, self.content_width());
         let start = (self.content_left(), body_bottom - 5.0);
         svg.text(start, SMALL_TEXT.bold(), svg.colors.get("accent"), &notes);
         None
+    }
+
+    /// The first note, followed by as many of the others as fit on the card's edge.
+    fn notes_for_tag(&self) -> String {
+        let mut text = String::new();
+        for note in self.notes {
+            let longer =
+                if text.is_empty() { note.text.clone() } else { format!("{text}, {}", note.text) };
+            if !text.is_empty() && tag_width(&longer) > self.place.width {
+                text.push_str(", …");
+                break;
+            }
+            text = longer;
+        }
+        text
     }
 
     /// Draws the node's keys and values, and returns the y coordinate where they end.
@@ -271,11 +289,12 @@ impl Card<'_> {
             tags.push((notes, "surface", "accent"));
         }
 
-        let mut left = self.content_left();
-        let right = left + self.content_width();
+        // A row that's too wide for the card sticks out on both sides, since a shortened tag such as
+        // "reaches 2, ne…" would lose its point.
+        let width = tags.iter().map(|(text, ..)| tag_width(text) + TAG_GAP).sum::<f64>() - TAG_GAP;
+        let mut left = self.content_left().min(self.place.x - width / 2.0);
         let middle = self.bottom() + TAG_HEIGHT / 4.0;
         for (text, background, ink) in tags {
-            let text = truncate(&text, SMALL_TEXT, right - left - 2.0 * TAG_PADDING);
             let colors = (svg.colors.get(background), svg.colors.get(ink));
             draw_tag(svg, (left, middle), &text, colors);
             left += tag_width(&text) + TAG_GAP;
@@ -292,7 +311,8 @@ pub(super) fn draw_tag(svg: &mut Svg, (x, y): Point, text: &str, (background, in
 }
 
 fn tag_width(text: &str) -> f64 {
-    text.chars().count() as f64 * SMALL_TEXT.char_width() + 2.0 * TAG_PADDING
+    const BOLD_SHARE: f64 = 1.06;
+    text_width(text, SMALL_TEXT.size) * BOLD_SHARE + 2.0 * TAG_PADDING
 }
 
 /// Joins words into lines of small text that fit into `width`.
