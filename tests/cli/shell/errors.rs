@@ -137,10 +137,10 @@ fn a_guessed_command_name_gets_the_real_command() {
     let folder = folder_with_user_files();
 
     expect![[r#"
-        error: `backup` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load URL FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
+        error: `backup` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load NEW_FOLDER FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
     "#]].assert_eq(&error_of(&folder, "backup shop"));
     expect![[r#"
-        error: `restore` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load URL FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
+        error: `restore` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a store, and `kvorum load NEW_FOLDER FILE` to restore it. For the steps, see docs/store.md#back-up-and-restore.
     "#]].assert_eq(&error_of(&folder, "restore notes.txt"));
     expect![[r#"
         error: You don't need a command to start the server. Run `kvorum` instead.

@@ -82,7 +82,7 @@ fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
         }
         "backup" | "restore" => Some(format!(
             "`{rejected}` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a \
-             store, and `kvorum load URL FILE` to restore it. For the steps, see \
+             store, and `kvorum load NEW_FOLDER FILE` to restore it. For the steps, see \
              docs/store.md#back-up-and-restore."
         )),
         name if commands.find_subcommand(name).is_some() => {
