@@ -15,8 +15,10 @@ pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
         Some("csv") => "text/csv",
         Some("gif") => "image/gif",
         Some("html") => "text/html",
+        Some("png") => "image/png",
         Some("svg") => "image/svg+xml",
         Some("wasm") => "application/wasm",
+        Some("zip") => "application/zip",
         _ => "text/plain",
     };
 
@@ -27,7 +29,7 @@ pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
 }
 
 /// Downloads `url` as a file called `name`, by clicking a temporary link.
-pub(crate) fn download_url(name: &str, url: &str) {
+fn download_url(name: &str, url: &str) {
     let link = dom::document().and_then(|document| document.create_element("a").ok());
     let Some(link) = link.and_then(|link| link.dyn_into::<HtmlAnchorElement>().ok()) else {
         return;

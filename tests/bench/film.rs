@@ -115,7 +115,7 @@ fn encode(frames: Vec<Vec<u8>>) -> Outcome<Vec<u8>> {
     let palette = choose_palette(&frames);
     let last_index = frames.len() - 1;
 
-    let mut animation = Animation::new(FRAME_CENTISECONDS)?;
+    let mut animation = Animation::new(SIZE, FRAME_CENTISECONDS)?;
     for (index, mut pixels) in frames.into_iter().enumerate() {
         for pixel in pixels.chunks_mut(4) {
             palette.map_pixel(pixel);

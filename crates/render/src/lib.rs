@@ -8,7 +8,7 @@
 //! - [`content`] chooses the keys, values, notes, and explanations to show.
 //! - [`display_list`] describes a diagram as a list of shapes that can be drawn on a canvas or as
 //!   SVG.
-//! - [`drawing`] creates SVG images, animations, and a lesson's slides and printable sheets.
+//! - [`drawing`] creates SVG images, stills, animations, and a lesson's deck and printable sheets.
 //!
 //! This crate depends on the `playground` and `course` crates, rather than the other way around,
 //! because pictures are drawn from a run's history and printable sheets are built from the course

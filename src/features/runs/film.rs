@@ -6,9 +6,11 @@ use std::rc::Rc;
 use gloo_timers::future::TimeoutFuture;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Film;
+use kvorum_render::drawing::colors::Theme;
 use kvorum_render::drawing::film;
 use kvorum_render::drawing::film::Animation;
-use kvorum_render::drawing::lesson::slide::slide;
+use kvorum_render::drawing::still::Still;
+use kvorum_render::geometry::slide;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{
@@ -37,8 +39,9 @@ const MAX_TIME_SECS: f64 = 1e6;
 /// A sequence of frames in the GIF.
 pub(super) struct Scene {
     pub(super) film: Film,
-    /// Without a caption, each frame shows the time and the latest event instead.
-    pub(super) caption: Option<String>,
+    /// The still that the frames lead up to. Without one, each frame shows the time and the latest
+    /// event.
+    pub(super) still: Option<Still>,
 }
 
 /// The row of the *Save as…* list that exports a range of time as a GIF.
@@ -98,7 +101,7 @@ fn run_scenes(
     };
 
     let film = session.exportable().film(time_range, frame_count);
-    Ok(vec![Scene { film, caption: None }])
+    Ok(vec![Scene { film, still: None }])
 }
 
 fn time_field(aria_label: &'static str, text: &UseStateHandle<String>) -> Html {
@@ -226,20 +229,21 @@ async fn encode_gif(
     on_progress: impl Fn(u32),
 ) -> Option<Vec<u8>> {
     let frame_delay_centisecs = u16::try_from(100 / FRAMES_PER_SECOND).ok()?;
-    let mut animation = Animation::new(frame_delay_centisecs).ok()?;
-    let width = f64::from(film::SIZE.0);
-    let height = f64::from(film::SIZE.1);
+    let has_stills = scenes.iter().any(|scene| scene.still.is_some());
+    let size = if has_stills { (slide::SIZE.0 as u16, slide::SIZE.1 as u16) } else { film::SIZE };
+    let mut animation = Animation::new(size, frame_delay_centisecs).ok()?;
+    let (width, height) = (f64::from(size.0), f64::from(size.1));
     let scene_count = u32::try_from(scenes.len()).ok()?;
 
-    for (scenes_done, Scene { mut film, caption }) in (0..).zip(scenes) {
+    for (scenes_done, Scene { mut film, still }) in (0..).zip(scenes) {
         while !film.is_whole() {
             if !*should_continue.borrow() {
                 return None;
             }
 
             if let Some(frame) = film.advance() {
-                let svg = match &caption {
-                    Some(caption) => slide(&frame.view, &frame.facts, caption, (width, height)),
+                let svg = match &still {
+                    Some(still) => still.leading_up(frame).to_svg(Theme::Light),
                     None => film::frame(&frame),
                 };
                 let (_, context) = rasterize(&svg, 1.0).await.ok()?;

@@ -8,7 +8,7 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, Mou
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
 use crate::browser::dom;
-use crate::browser::download::{download, download_url, file_name};
+use crate::browser::download::{download, file_name};
 use crate::features::runs::film::FilmRow;
 use crate::features::runs::rows::{row_button, saved_as_status};
 use crate::ui::handles::Handles;
@@ -49,14 +49,13 @@ impl ImageFormat {
         }
     }
 
-    /// Downloads a drawing in this format as `file`, and reports the result in `status`.
-    pub(super) fn save(self, svg: String, file: String, status: &UseStateSetter<String>) {
+    /// Converts a drawing to this format. The error is a message for the user.
+    pub(super) async fn encode(self, svg: String) -> Result<Vec<u8>, &'static str> {
         match self {
-            Self::Svg => {
-                download(&file, &svg);
-                status.set(saved_as_status(&file));
+            Self::Svg => Ok(svg.into_bytes()),
+            Self::Png => {
+                to_png(&svg).await.ok_or("This browser can't create a PNG. Save an SVG instead.")
             }
-            Self::Png => spawn_local(save_png(svg, file, status.clone())),
         }
     }
 }
@@ -110,7 +109,7 @@ fn save_button(props: &Props, picture: Picture, format: ImageFormat) -> Html {
         let options = picture_options(&handles);
         let drawing = picture.draw(&*handles.session.exportable(), &options, &run_name);
         match drawing {
-            Ok(svg) => format.save(svg, file, &status),
+            Ok(svg) => spawn_local(save(svg, format, file, status.clone())),
             Err(error) => status.set(error.to_string()),
         }
     });
@@ -129,15 +128,23 @@ fn picture_options(handles: &Handles) -> PictureOptions {
     PictureOptions { spacetime, operations, charts, compared: (compared.subject, diff_base) }
 }
 
-async fn save_png(svg: String, file: String, status: UseStateSetter<String>) {
-    let png_url = rasterize(&svg, PNG_SCALE).await.and_then(|(canvas, _)| canvas.to_data_url());
-    let Ok(png_url) = png_url else {
-        status.set("This browser can't create a PNG. Save an SVG instead.".to_string());
-        return;
-    };
+async fn save(svg: String, format: ImageFormat, file: String, status: UseStateSetter<String>) {
+    match format.encode(svg).await {
+        Ok(contents) => {
+            download(&file, contents);
+            status.set(saved_as_status(&file));
+        }
+        Err(problem) => status.set(problem.to_string()),
+    }
+}
 
-    download_url(&file, &png_url);
-    status.set(saved_as_status(&file));
+async fn to_png(svg: &str) -> Option<Vec<u8>> {
+    let (canvas, _) = rasterize(svg, PNG_SCALE).await.ok()?;
+    let url = canvas.to_data_url().ok()?;
+
+    // `atob` returns one character for each byte.
+    let bytes = dom::window()?.atob(url.strip_prefix("data:image/png;base64,")?).ok()?;
+    bytes.chars().map(|byte| u8::try_from(byte).ok()).collect()
 }
 
 /// Draws an SVG on a new canvas, at `scale` times its natural size.

@@ -1,7 +1,11 @@
-//! Tests for `kvorum export`'s comparisons, and the files that it writes for `--into`.
+//! Tests for what `kvorum export` includes and compares, and the files that it writes for `--into`.
 
 use expect_test::expect;
+use kvorum_course::{Assignment, Part, walkthrough_fragment};
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Input, Playground};
 
+use super::run_script;
 use crate::folder::{Folder, assert_contains_all};
 
 /// The current branch, `what if`, kills n2. It was forked from a branch that later kills n1.
@@ -84,4 +88,77 @@ fn into_gives_every_key_its_own_file() {
     let listing = folder.stdout("export jepsen story --into out", 0).replace('\\', "/");
 
     assert_eq!(listing, "out/Ä.edn\nout/ä-2.edn\nout/ä-2-3.edn\n");
+}
+
+/// Returns a file and a link for a run that was saved before its write and its crash.
+fn rewound_run() -> Folder {
+    let mut playground = Playground::new(3, 1);
+    run_script(&mut playground, "wait leader\nset color blue\nkill n1\nwait 400ms");
+    playground.apply_and_finish(Input::Seek(Time::from_micros(1_000))).unwrap();
+
+    let (file, link) = (playground.archive().to_string(), playground.bookmark().to_fragment());
+    Folder::with_files(&[("file", &file), ("link", &link)])
+}
+
+#[test]
+fn a_history_includes_what_happened_after_the_saved_moment() {
+    let folder = rewound_run();
+
+    for (format, later_event) in [
+        ("text", "color"),
+        ("csv", "color"),
+        ("jepsen", "blue"),
+        ("shiviz", "AppendEntries"),
+        ("storyboard", "· fault"),
+    ] {
+        for run in ["file", "link"] {
+            let export = folder.stdout(&format!("export {format} {run}"), 0);
+            assert_contains_all(&export, &[later_event]);
+        }
+    }
+}
+
+#[test]
+fn a_picture_of_the_saved_moment_says_that_the_run_continues() {
+    let folder = rewound_run();
+
+    let (saved, note) = folder.stdout_and_stderr("export stage file", 0);
+    let (end, no_note) = folder.stdout_and_stderr("export stage file --end", 0);
+
+    assert!(!saved.contains(">blue<") && end.contains(">blue<"));
+    assert_contains_all(&note, &["continues", "--end"]);
+    assert_eq!(no_note, "");
+}
+
+#[test]
+fn an_export_names_the_branches_that_it_leaves_out() {
+    let folder = Folder::with_files(&[("run", TWO_BRANCHES)]);
+
+    expect![[r#"
+        This export covers the branch “what if” and leaves out “A”. To export another branch, switch to it in the app and save the run again.
+    "#]].assert_eq(&folder.stdout_and_stderr("export csv run", 0).1);
+    assert_eq!(folder.stdout_and_stderr("export branches run", 0).1, "");
+}
+
+/// Line 10 kills a node that doesn't exist.
+const BROKEN_LESSON: &str = "# Broken\n# It fails.\n#id broken\n#chapter mine\ncluster 3 seed 1\n\
+    #: The nodes elect a leader.\n#show n1\nwait leader\n#: One crashes.\nkill n7\n";
+
+#[test]
+fn no_export_hands_out_a_broken_lesson() {
+    let parts = vec![Part::Own(BROKEN_LESSON.to_string())];
+    let folder = Folder::with_files(&[
+        ("lesson", BROKEN_LESSON),
+        ("link", &format!("#{}", walkthrough_fragment(BROKEN_LESSON))),
+        ("homework", &format!("#{}", Assignment::new("Week 1".to_string(), parts).to_fragment())),
+    ]);
+
+    for export in
+        ["page lesson", "page link", "page homework", "stills lesson", "stills link", "csv lesson"]
+    {
+        let (_, error) = folder.stdout_and_stderr(&format!("export {export} --into out"), 2);
+
+        assert_contains_all(&error, &["fix this lesson", "line 10", "n7"]);
+        assert_eq!(folder.file_names(), ["homework", "lesson", "link"]);
+    }
 }

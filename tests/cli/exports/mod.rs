@@ -4,6 +4,7 @@ mod command;
 mod jepsen;
 mod pictures;
 mod shiviz;
+mod stills;
 
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;

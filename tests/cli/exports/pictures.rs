@@ -204,7 +204,7 @@ fn a_gif_reproduces_its_frames_and_stores_only_what_changes() {
     // A dot appears in one corner, moves to the opposite one, stays there, and disappears.
     let frames = [None, Some((0, 0)), Some((799, 599)), Some((799, 599)), None].map(frame_with_dot);
 
-    let mut animation = Animation::new(10).unwrap();
+    let mut animation = Animation::new(SIZE, 10).unwrap();
     for (number, pixels) in frames.iter().enumerate() {
         let is_last = number == 4;
         animation.add(pixels.clone(), is_last).unwrap();

@@ -12,12 +12,10 @@ pub(crate) const CAPTURE_DOWNLOADS: &str = "
         window.blob = blob;
         blob.text().then(text => window.saved = text);
         return make.call(URL, blob);
-    };
-    const click = HTMLAnchorElement.prototype.click;
-    HTMLAnchorElement.prototype.click = function () {
-        if (this.href.startsWith('data:')) window.saved = this.href;
-        return click.call(this);
     };";
+
+/// The first bytes of a PNG file, as `download_file` returns them. The very first isn't UTF-8.
+const PNG_SIGNATURE: &str = "\u{fffd}PNG\r\n";
 
 /// Clicks `button` and returns the file that it downloads. Run `CAPTURE_DOWNLOADS` first.
 pub(crate) async fn download_file(page: &Page, button: &str) -> WebDriverResult<String> {
@@ -74,7 +72,7 @@ async fn a_run_exports_as_valid_csv_edn_html_svg_and_png() -> Outcome {
             // The PNG is drawn in the browser, so this checks that the content security policy
             // allows it.
             let png = download_file(page, "Save Cluster as PNG").await?;
-            assert!(png.starts_with("data:image/png;base64,") && png.len() > 20_000);
+            assert!(png.starts_with(PNG_SIGNATURE) && png.len() > 20_000);
             page.wait_for_text("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
             Ok(())
         })
@@ -100,7 +98,7 @@ async fn each_view_exports_as_an_image_and_the_run_as_a_gif() -> Outcome {
                 let svg = download_file(page, &format!("Save {view} as SVG")).await?;
                 Document::parse(&svg).expect("XML");
                 let png = download_file(page, &format!("Save {view} as PNG")).await?;
-                assert!(png.starts_with("data:image/png;base64,") && png.len() > 5_000, "{view}");
+                assert!(png.starts_with(PNG_SIGNATURE) && png.len() > 5_000, "{view}");
             }
 
             // Export an animation that lasts three seconds.

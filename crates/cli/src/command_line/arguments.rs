@@ -216,7 +216,8 @@ enum BatchCommand {
     ///
     /// Kvorum prints the state of each node and the run's digest at the point where the run was
     /// saved, and then checks the run to its end. For a trace, it also lists any events that
-    /// contradict each other. The command fails if a property is violated.
+    /// contradict each other. The command fails if a property is violated, or if a program takes a
+    /// step that Raft forbids.
     #[command(after_help = "Examples:
   kvorum replay run.kvorum
   kvorum replay storm.trace
@@ -234,13 +235,16 @@ enum BatchCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Export a run as a table or an image, or export the app as a standalone HTML file
+    /// Export a run as a table or an image, a lesson as stills, or the app as an HTML file
     ///
-    /// By default, a run is exported up to the point where it was saved.
+    /// Tables, histories, and storyboards cover the current branch from start to end. An image shows
+    /// the moment at which the run was saved.
     #[command(after_help = "Examples:
   kvorum export csv run.kvorum --output events.csv
   kvorum export jepsen run.kvorum --into histories
   kvorum export space-time run.kvorum --output picture.svg
+  kvorum export stills safety --steps 5-8 --into figure-8
+  kvorum export stills demonstration=frozen-holder --dark --into lock
   kvorum export page --output kvorum.html
   kvorum export page assignment.txt --output week-3.html")]
     Export(export::ExportArgs),

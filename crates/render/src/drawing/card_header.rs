@@ -138,18 +138,24 @@ fn write_name(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
 
 /// Writes the node's role, or its status if it's paused, down, or not a member.
 fn write_role(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
+    let (text, color) = role_and_color(card);
+    line.write(svg, TextStyle::sans(size), svg.colors.get(color), &text);
+}
+
+/// The words for the node's role or status, and the name of their color in the style sheets.
+pub(super) fn role_and_color(card: &Card) -> (String, &'static str) {
     let text = match (non_member_label(card.node, card.membership), card.active_role()) {
         (Some(words), _) => words.to_string(),
         // `role_words` would repeat the tally.
         (None, Some(role)) if card.is_candidate() => role.to_string(),
         (None, _) => role_words(card.node),
     };
-    let color = svg.colors.get(match card.active_role() {
+    let color = match card.active_role() {
         Some(RoleView::Leader) => "role-leader-ink",
         Some(_) => "ink",
         None => "ink-faint",
-    });
-    line.write(svg, TextStyle::sans(size), color, &text);
+    };
+    (text, color)
 }
 
 /// Writes the term in its own color, unless the node doesn't expose one.
@@ -186,7 +192,7 @@ fn write_tally(svg: &mut Svg, card: &Card, line: &mut Line, style: TextStyle, ta
 
 /// Draws the role's sign inside the ring of the election timer. A leader gets a gold disc instead
 /// of the ring. `top` is measured from the top of the card.
-fn draw_timer(svg: &mut Svg, card: &Card, top: f64, width: f64) {
+pub(super) fn draw_timer(svg: &mut Svg, card: &Card, top: f64, width: f64) {
     let node = card.node;
     let center = (card.content_left() + width / 2.0, card.place.top() + top + width / 2.0);
     let scale = width / signs::BADGE;

@@ -99,18 +99,24 @@ fn request_lines(
 
 /// Says who asked for what, as in `You: get city`.
 fn operation(request: &LastRequest) -> Span {
-    let operation = &request.operation;
+    Span::plain(&format!("{}: {}", sender_name(request), request.operation))
+}
+
+pub(super) fn sender_name(request: &LastRequest) -> String {
     match request.client {
-        _ if let Some(name) = request.anonymous_sender() => {
-            Span::plain(&format!("{name}: {operation}"))
-        }
-        MessageEnd::You => Span::plain(&format!("You: {operation}")),
-        other => Span::plain(&format!("{other}: {operation}")),
+        _ if let Some(name) = request.anonymous_sender() => name.to_string(),
+        MessageEnd::You => "You".to_string(),
+        other => other.to_string(),
     }
 }
 
-/// The response in the color of its outcome, with a check mark if it acknowledges a write.
 fn response(request: &LastRequest) -> Span {
+    let (text, color) = response_and_color(request);
+    Span::bold(text, color)
+}
+
+/// The response, with a check mark if it acknowledges a write, and the name of its outcome's color.
+pub(super) fn response_and_color(request: &LastRequest) -> (String, &'static str) {
     let color = match request.kind {
         _ if request.missed.is_some() || request.breaks_linearizability => "fault",
         Some(AnswerKind::Unknown) => "fault",
@@ -118,7 +124,7 @@ fn response(request: &LastRequest) -> Span {
         Some(AnswerKind::Negative) | None => "ink",
     };
     let mark = if request.is_acknowledged_write() { "✓ " } else { "" };
-    Span::bold(format!("{mark}{}", request.answer), color)
+    (format!("{mark}{}", request.answer), color)
 }
 
 fn stale_warning(request: &LastRequest) -> Option<Span> {

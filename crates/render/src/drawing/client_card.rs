@@ -6,17 +6,17 @@ use kvorum_playground::view::{ClientView, Status, Tone, View};
 use super::card::draw_tag;
 use super::svg::{Svg, TextStyle};
 use crate::content::client_cards::{
-    Connection, Face, OUTDATED, belief_line, marked_state, status_word,
+    Connection, Face, OUTDATED, activity_line, belief_line, marked_state, request_line, status_word,
 };
 use crate::display_list::partition::side_token;
-use crate::format::columns::truncate_to_columns;
+use crate::format::columns::{columns, truncate_to_columns};
 use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect};
 
 // Sizes in pixels.
-const CORNER_RADIUS: f64 = 22.0;
+pub(super) const CORNER_RADIUS: f64 = 22.0;
 const PADDING: f64 = 14.0;
-const FACE_SIZE: f64 = 28.0;
+pub(super) const FACE_SIZE: f64 = 28.0;
 
 const NAME: TextStyle = TextStyle::sans(18.0).bold();
 const BODY: TextStyle = TextStyle::sans(14.0);
@@ -31,12 +31,16 @@ pub(super) fn draw_client_cards(svg: &mut Svg, view: &View, layout: &Layout) {
         draw_card(svg, client, Face::of(client, position), connection, place);
     }
 
-    if let Some(place) = layout.client_row.summary() {
-        let [surface, border, ink] = ["surface", "line-strong", "ink"].map(|it| svg.colors.get(it));
-        svg.rect(place, CORNER_RADIUS, &format!("fill=\"{surface}\" stroke=\"{border}\""));
-        let count = format!("+{}", view.clients.len() - cards.len());
-        svg.text((place.x, place.y + 5.0), BODY.bold().anchored("middle"), ink, &count);
-    }
+    draw_summary(svg, view, layout);
+}
+
+/// Draws the number of clients that got no card, if there are any.
+pub(super) fn draw_summary(svg: &mut Svg, view: &View, layout: &Layout) {
+    let Some(place) = layout.client_row.summary() else { return };
+    let [surface, border, ink] = ["surface", "line-strong", "ink"].map(|it| svg.colors.get(it));
+    svg.rect(place, CORNER_RADIUS, &format!("fill=\"{surface}\" stroke=\"{border}\""));
+    let count = format!("+{}", view.clients.len() - layout.client_row.cards().len());
+    svg.text((place.x, place.y + 5.0), BODY.bold().anchored("middle"), ink, &count);
 }
 
 fn draw_card(svg: &mut Svg, client: &ClientView, face: Face, connection: Connection, place: &Rect) {
@@ -68,15 +72,19 @@ fn draw_card(svg: &mut Svg, client: &ClientView, face: Face, connection: Connect
         }
     } else if let Some(routine) = &client.routine {
         draw_line(svg, routine, belief_start, width, BODY, "ink-faint");
+    } else if let Some(request) = request_line(client) {
+        draw_line(svg, request, belief_start, width, BODY.bold(), "ink");
     }
 
-    if let Some(activity) = &client.activity {
-        let color = match activity.tone {
-            Tone::Waiting => "ink-faint",
-            Tone::Success => "good",
-            Tone::Failure => "fault",
+    if let Some(activity) = activity_line(client) {
+        let color = tone_color(activity.tone);
+        // The outcome matters more than the request, so the request gives way first.
+        let state = marked_state(&activity);
+        let request = match max_columns(width, BODY).saturating_sub(columns(&state) + 1) {
+            room if room == 0 || activity.request.is_empty() => String::new(),
+            room => truncate_to_columns(&activity.request, room),
         };
-        let text = format!("{} {}", activity.request, marked_state(activity));
+        let text = format!("{request} {state}");
         draw_line(svg, text.trim(), (left, baseline_of(2.0)), width, BODY, color);
     }
 
@@ -86,7 +94,7 @@ fn draw_card(svg: &mut Svg, client: &ClientView, face: Face, connection: Connect
     }
 }
 
-fn draw_frame(svg: &mut Svg, status: Status, connection: Connection, place: &Rect) {
+pub(super) fn draw_frame(svg: &mut Svg, status: Status, connection: Connection, place: &Rect) {
     let background = match connection {
         _ if status != Status::Running => "surface-sunk",
         Connection::Side(side) => side_token(side),
@@ -99,7 +107,7 @@ fn draw_frame(svg: &mut Svg, status: Status, connection: Connection, place: &Rec
     svg.rect(place, CORNER_RADIUS, &format!("fill=\"{background}\" stroke=\"{border}\"{dashes}"));
 }
 
-fn draw_face(svg: &mut Svg, face: Face, (x, y): Point) {
+pub(super) fn draw_face(svg: &mut Svg, face: Face, (x, y): Point) {
     let [ink, surface] = ["ink", "surface"].map(|name| svg.colors.get(name));
     let (background, color) = if face.is_hollow { (surface, ink) } else { (ink, surface) };
     let radius = if face.is_square { 6.0 } else { FACE_SIZE / 2.0 };
@@ -109,8 +117,21 @@ fn draw_face(svg: &mut Svg, face: Face, (x, y): Point) {
     svg.text((x, y + 5.0), BODY.bold().anchored("middle"), color, &face.initial.to_string());
 }
 
+/// The name of a tone's color in the style sheets.
+pub(super) fn tone_color(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Waiting => "ink-faint",
+        Tone::Success => "good",
+        Tone::Failure => "fault",
+    }
+}
+
 /// Draws as much of `text` as fits in `width`, in the color with this name in the style sheets.
 fn draw_line(svg: &mut Svg, text: &str, start: Point, width: f64, style: TextStyle, color: &str) {
-    let max_columns = (width / (style.char_width() * WIDTH_CORRECTION)) as usize;
-    svg.text(start, style, svg.colors.get(color), &truncate_to_columns(text, max_columns));
+    let text = truncate_to_columns(text, max_columns(width, style));
+    svg.text(start, style, svg.colors.get(color), &text);
+}
+
+fn max_columns(width: f64, style: TextStyle) -> usize {
+    (width / (style.char_width() * WIDTH_CORRECTION)) as usize
 }

@@ -16,28 +16,56 @@ pub fn hue(term: u64) -> String {
 
 const TOKENS: &str = include_str!("../../../../styles/tokens.css");
 
-/// The CSS variables in `styles/tokens.css`, resolved for the light theme.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Theme {
+    #[default]
+    Light,
+    Dark,
+}
+
+/// The CSS variables in `styles/tokens.css`, resolved for one theme.
 #[derive(Clone, Debug)]
-pub struct Colors(BTreeMap<&'static str, &'static str>);
+pub struct Colors {
+    tokens: BTreeMap<&'static str, &'static str>,
+    theme: Theme,
+}
 
 impl Colors {
-    /// Reads every line of the form `--name: value;` from the style sheet.
     pub fn light() -> Self {
+        Self::of(Theme::Light)
+    }
+
+    pub fn dark() -> Self {
+        Self::of(Theme::Dark)
+    }
+
+    /// Reads every line of the form `--name: value;` from the style sheet.
+    pub(super) fn of(theme: Theme) -> Self {
         let declared = TOKENS.lines().filter_map(|line| {
             let (name, value) = line.trim().strip_prefix("--")?.split_once(": ")?;
             Some((name, value.strip_suffix(';')?))
         });
-        Self(declared.collect())
+        Self { tokens: declared.collect(), theme }
+    }
+
+    /// Gives a variable another value, as a more specific rule in a style sheet would.
+    pub(super) fn with(mut self, name: &'static str, value: &'static str) -> Self {
+        self.tokens.insert(name, value);
+        self
     }
 
     /// Looks up a variable by its name without the dashes, such as `ink`. An unknown name gives
     /// black.
     pub fn get(&self, name: &str) -> &'static str {
-        let Some(value) = self.0.get(name) else { return "#000000" };
+        let Some(value) = self.tokens.get(name) else { return "#000000" };
 
         // A value that depends on the theme is written as `light-dark(light, dark)`.
-        let themes = value.strip_prefix("light-dark(").and_then(|pair| pair.split_once(", "));
-        let value = themes.map_or(*value, |(light, _dark)| light);
+        let pair = value.strip_prefix("light-dark(").and_then(|rest| rest.strip_suffix(')'));
+        let value = match (pair.and_then(|pair| pair.split_once(", ")), self.theme) {
+            (Some((light, _)), Theme::Light) => light,
+            (Some((_, dark)), Theme::Dark) => dark,
+            (None, _) => value,
+        };
         self.resolve_var(value).unwrap_or(value)
     }
 

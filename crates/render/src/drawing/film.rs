@@ -8,7 +8,7 @@ use super::cluster_view::cluster_view;
 use super::svg::{Svg, TextStyle, truncate};
 use crate::format::clock::clock_text;
 
-/// The width and height of a frame, in pixels.
+/// The width and height of a run's [`frame`], in pixels.
 pub const SIZE: (u16, u16) = (800, 600);
 
 /// Pixels are stored as RGBA.
@@ -51,34 +51,35 @@ pub struct Animation {
     encoder: Encoder<Vec<u8>>,
     /// The pixels of the previous frame. This is empty until a frame has been added.
     previous: Vec<u8>,
+    /// The width and height of every frame, in pixels.
+    size: (u16, u16),
     /// How long a frame is shown, in hundredths of a second.
     delay: u16,
 }
 
 impl Animation {
-    /// Starts a looping animation of size [`SIZE`] that shows each frame for `delay` hundredths of
-    /// a second.
-    pub fn new(delay: u16) -> Result<Self, EncodingError> {
-        let mut encoder = Encoder::new(Vec::new(), SIZE.0, SIZE.1, &[])?;
+    /// Starts a looping animation that shows each frame for `delay` hundredths of a second.
+    pub fn new(size: (u16, u16), delay: u16) -> Result<Self, EncodingError> {
+        let mut encoder = Encoder::new(Vec::new(), size.0, size.1, &[])?;
         encoder.set_repeat(Repeat::Infinite)?;
-        Ok(Self { encoder, previous: Vec::new(), delay })
+        Ok(Self { encoder, previous: Vec::new(), size, delay })
     }
 
     /// Adds a frame of RGBA pixels, row by row. The last frame is shown longer.
     ///
     /// # Panics
     ///
-    /// If the number of pixels does not match [`SIZE`].
+    /// If the number of pixels doesn't match the animation's size.
     pub fn add(&mut self, pixels: Vec<u8>, is_last: bool) -> Result<(), EncodingError> {
         /// The speed of color quantization, from 1 (best) to 30 (fastest).
         const QUANTIZER_SPEED: i32 = 30;
         /// In hundredths of a second.
         const LAST_FRAME_PAUSE: u16 = 200;
 
-        let frame_len = usize::from(SIZE.0) * usize::from(SIZE.1) * BYTES_PER_PIXEL;
+        let frame_len = usize::from(self.size.0) * usize::from(self.size.1) * BYTES_PER_PIXEL;
         assert_eq!(pixels.len(), frame_len, "a frame is whole");
 
-        let area = Area::of_change(&pixels, &self.previous);
+        let area = Area::of_change(&pixels, &self.previous, self.size);
         let mut changes = self.changes_in(&area, &pixels);
 
         // The area lies within the frame, so these conversions can't fail.
@@ -103,7 +104,7 @@ impl Animation {
         let mut changes = Vec::with_capacity(area.width * area.height * BYTES_PER_PIXEL);
         for y in area.top..area.top + area.height {
             for x in area.left..area.left + area.width {
-                let start = (y * usize::from(SIZE.0) + x) * BYTES_PER_PIXEL;
+                let start = (y * usize::from(self.size.0) + x) * BYTES_PER_PIXEL;
                 let end = start + BYTES_PER_PIXEL;
                 let pixel = &pixels[start..end];
                 let is_unchanged = self.previous.get(start..end) == Some(pixel);
@@ -130,12 +131,12 @@ struct Area {
 impl Area {
     /// The bounding box of the changed pixels: everything for the first frame, and one pixel if
     /// nothing changed.
-    fn of_change(pixels: &[u8], previous: &[u8]) -> Self {
+    fn of_change(pixels: &[u8], previous: &[u8], (width, height): (u16, u16)) -> Self {
         if previous.is_empty() {
-            return Self { left: 0, top: 0, width: SIZE.0.into(), height: SIZE.1.into() };
+            return Self { left: 0, top: 0, width: width.into(), height: height.into() };
         }
 
-        let row_len = usize::from(SIZE.0) * BYTES_PER_PIXEL;
+        let row_len = usize::from(width) * BYTES_PER_PIXEL;
         let rows = pixels.chunks(row_len).zip(previous.chunks(row_len));
         let changed_rows: Vec<(usize, (usize, usize))> = rows
             .enumerate()

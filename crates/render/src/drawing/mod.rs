@@ -1,7 +1,8 @@
-//! Exports views as self-contained SVG images, and builds storyboards, slides, and animations from
+//! Exports views as self-contained SVG images, and builds storyboards, decks, and animations from
 //! them. The images use the same data and geometry as the app, in the colors of the light theme.
 //!
-//! Start at `picture.rs`, which chooses the code for each view. `svg.rs` writes the markup.
+//! Start at `picture.rs`, which chooses the code for each view. `svg.rs` writes the markup. `still/`
+//! draws the layout of a slide, in either theme.
 
 mod card;
 mod card_header;
@@ -20,6 +21,7 @@ mod message;
 mod operations;
 pub mod picture;
 mod spacetime;
+pub mod still;
 mod store;
 pub mod storyboard;
 mod svg;

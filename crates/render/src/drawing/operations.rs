@@ -32,8 +32,25 @@ pub(super) fn operations_with_width(
     width: f64,
     title: &str,
 ) -> String {
+    let mut svg = Svg::new((width, chart_height(operations)), title);
+    draw_chart(&mut svg, operations, stale_reads, (span, now), width);
+    svg.finish()
+}
+
+pub(super) fn chart_height(operations: &Operations) -> f64 {
+    height(operations).max(MIN_HEIGHT)
+}
+
+/// Draws the chart from the image's origin.
+pub(super) fn draw_chart(
+    svg: &mut Svg,
+    operations: &Operations,
+    stale_reads: &StaleReads,
+    (span, now): (Duration, Time),
+    width: f64,
+) {
     let right_margin = WIDTH - CHART_WIDTH;
-    let height = height(operations).max(MIN_HEIGHT);
+    let height = chart_height(operations);
     let char_width = display::text_style(Font::Mono(Align::Left)).char_width();
     let painter = OperationsPainter {
         chart: Chart::new(span, now, (width - right_margin, height)),
@@ -43,12 +60,10 @@ pub(super) fn operations_with_width(
         text_width: &|text| columns(text) as f64 * char_width,
     };
 
-    let mut svg = Svg::new((width, height), title);
-    display::draw(&mut svg, &painter.draw(operations));
+    display::draw(svg, &painter.draw(operations));
     if operations.keys.is_empty() {
         let faint = svg.colors.get("ink-faint");
         let notice = "No client has sent a request yet.";
         svg.text((LEFT + 10.0, TOP + 30.0), TextStyle::sans(14.0), faint, notice);
     }
-    svg.finish()
 }

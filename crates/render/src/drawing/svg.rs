@@ -26,6 +26,20 @@ pub(super) struct TextStyle {
     pub(super) anchor: &'static str,
 }
 
+/// A part of a line of text.
+#[derive(Clone, Debug)]
+pub(super) struct Span {
+    pub(super) text: String,
+    pub(super) style: TextStyle,
+    pub(super) color: &'static str,
+}
+
+impl Span {
+    pub(super) fn new(text: impl Into<String>, style: TextStyle, color: &'static str) -> Self {
+        Self { text: text.into(), style, color }
+    }
+}
+
 impl TextStyle {
     pub(super) const fn sans(size: f64) -> Self {
         Self { size, is_bold: false, is_mono: false, anchor: "start" }
@@ -50,9 +64,12 @@ impl TextStyle {
 }
 
 impl Svg {
-    /// Starts an image that's filled with the background color.
-    pub(super) fn new((width, height): (f64, f64), title: &str) -> Self {
-        let colors = Colors::light();
+    /// Starts an image that's filled with the light theme's background color.
+    pub(super) fn new(size: (f64, f64), title: &str) -> Self {
+        Self::with_colors(size, title, Colors::light())
+    }
+
+    pub(super) fn with_colors((width, height): (f64, f64), title: &str, colors: Colors) -> Self {
         let markup = format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
              width=\"{width}\" height=\"{height}\" role=\"img\" font-family=\"{}\">\n\
@@ -140,18 +157,42 @@ impl Svg {
 
     /// Draws one line of text, with its baseline at `y`.
     pub(super) fn text(&mut self, (x, y): Point, style: TextStyle, color: &str, text: &str) {
-        let TextStyle { size, is_bold, is_mono, anchor } = style;
+        let font = self.font_attributes(style, color);
+        self.markup += &format!(
+            "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{}\" {font}>{}</text>",
+            style.anchor,
+            escaped(text)
+        );
+    }
+
+    /// Draws one line of text in several styles. The viewer places each span after the previous
+    /// one, so they join up in any font. The first span's anchor applies to the whole line.
+    pub(super) fn spans(&mut self, (x, y): Point, spans: &[Span]) {
+        let [first, rest @ ..] = spans else { return };
+        if rest.is_empty() {
+            return self.text((x, y), first.style, first.color, &first.text);
+        }
+
+        let anchor = first.style.anchor;
+        self.markup += &format!(
+            "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\" xml:space=\"preserve\">"
+        );
+        for Span { text, style, color } in spans {
+            let font = self.font_attributes(*style, color);
+            self.markup += &format!("<tspan {font}>{}</tspan>", escaped(text));
+        }
+        self.markup += "</text>";
+    }
+
+    fn font_attributes(&self, style: TextStyle, color: &str) -> String {
+        let TextStyle { size, is_bold, is_mono, .. } = style;
         let weight = if is_bold { " font-weight=\"700\"" } else { "" };
         let family = if is_mono {
             format!(" font-family=\"{}\"", escaped(self.colors.get("mono")))
         } else {
             String::new()
         };
-        self.markup += &format!(
-            "<text x=\"{x:.1}\" y=\"{y:.1}\" font-size=\"{size}\" text-anchor=\"{anchor}\" \
-             fill=\"{color}\"{weight}{family}>{}</text>",
-            escaped(text)
-        );
+        format!("font-size=\"{size}\" fill=\"{color}\"{weight}{family}")
     }
 }
 

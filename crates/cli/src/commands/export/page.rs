@@ -3,17 +3,16 @@
 
 use std::path::Path;
 
-use anyhow::{Error, Result, ensure};
-use kvorum_board::Board;
+use anyhow::{Context, Error, Result, ensure};
 use kvorum_course::{
     Assignment, BadHomework, CourseFile, Part, Walkthrough, walkthrough_fragment,
     walkthrough_from_link,
 };
 use kvorum_handout::{Content, is_handout, pack};
 use kvorum_playground::{Archive, Exportable};
-use kvorum_render::format::address::BoardLink;
-use kvorum_script::parse_script;
 
+use super::material::{self, checked_lesson, find_blackboard};
+use super::omissions;
 use crate::commands::serve;
 use crate::files;
 use crate::files::saved_run;
@@ -37,20 +36,13 @@ pub(super) fn standalone_html(
 
 /// Loads a link or a file as teaching material if it is any, and as a run or a trace otherwise.
 fn load_content(source: &str, end: bool) -> Result<Content> {
-    let is_link = source.contains('=') && !Path::new(source).exists();
-    let material = if is_link {
-        parse_teaching_material(source)?
-    } else {
-        files::parse(source.as_ref(), parse_teaching_material)?
-    };
-
-    match material {
+    match material::parse(source, parse_teaching_material)? {
         Some(content) => Ok(content),
         None => run_content(source, end),
     }
 }
 
-/// Parses an assignment, a challenge, a walkthrough, or a blackboard. Returns `None` for any other
+/// Parses an assignment, a challenge, a lesson, or a blackboard. Returns `None` for any other
 /// text, such as a saved run.
 fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
     if Archive::is_meant(text) {
@@ -58,7 +50,7 @@ fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
     }
 
     match Assignment::parse(text) {
-        Ok(assignment) => return Ok(Some(assignment_content(assignment))),
+        Ok(assignment) => return assignment_content(assignment).map(Some),
         Err(BadHomework::NoLink) => {}
         Err(why) => return Err(why.into()),
     }
@@ -75,38 +67,31 @@ fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
     Ok(find_blackboard(text).map(|board| Content::from_link("Blackboard", board.to_query())))
 }
 
-/// Finds a link to a blackboard in `text`, or makes one if the text consists of logs.
-fn find_blackboard(text: &str) -> Option<BoardLink> {
-    if let Some(link) = BoardLink::from_url(text) {
-        return Some(link);
-    }
-
-    // A single row, such as `kil 1`, is more likely to be a script with a typo.
-    let has_several_logs = Board::parse(text).is_ok_and(|board| board.logs().len() > 1);
-    if !has_several_logs || parse_script(text).is_ok() {
-        return None;
-    }
-    Some(BoardLink { logs: text.to_string(), hides_answers: false })
-}
-
 /// Prepares an assignment for students, which means leaving out the teacher's private notes.
-fn assignment_content(assignment: Assignment) -> Content {
+fn assignment_content(assignment: Assignment) -> Result<Content> {
+    for (number, part) in (1..).zip(&assignment.parts) {
+        if let Part::Own(text) = part
+            && !CourseFile::is_challenge(text)
+        {
+            checked_lesson(text).with_context(|| format!("part {number}"))?;
+        }
+    }
+
     let parts = assignment.parts.into_iter().map(Part::without_notes).collect();
     let public = Assignment { parts, ..assignment };
-    Content::from_link(&public.title, format!("#{}", public.to_fragment()))
+    Ok(Content::from_link(&public.title, format!("#{}", public.to_fragment())))
 }
 
-/// Prepares a challenge or a walkthrough for students.
+/// Prepares a challenge or a lesson for students.
 fn course_file_content(text: &str) -> Result<Content> {
-    let file = CourseFile::parse(text)?;
-    let title = file.heading().title.clone();
-
     // A challenge becomes an assignment with one part, so that students can submit their work.
-    if let CourseFile::Challenge(_) = file {
+    if CourseFile::is_challenge(text) {
+        let title = CourseFile::parse(text)?.heading().title.clone();
         let parts = vec![Part::Own(text.to_string())];
-        return Ok(assignment_content(Assignment::new(title, parts)));
+        return assignment_content(Assignment::new(title, parts));
     }
 
+    let title = checked_lesson(text)?.heading.title;
     let walkthrough = Walkthrough::parse(text)?.without_notes();
     Ok(Content::from_link(title, format!("#{}", walkthrough_fragment(&walkthrough.to_string()))))
 }
@@ -115,6 +100,7 @@ fn course_file_content(text: &str) -> Result<Content> {
 fn run_content(source: &str, end: bool) -> Result<Content> {
     match saved_run::open(source, end)? {
         OpenedRun::Run(playground) => {
+            omissions::note_other_branches(&playground);
             if playground.base().is_none()
                 && let Ok(fragment) = playground.bookmark().try_to_fragment()
             {

@@ -1,8 +1,7 @@
-//! Exports a lesson as slides or as a printable sheet.
+//! Exports a lesson as a deck or as a printable sheet.
 
 pub mod deck;
 pub mod sheet;
-pub mod slide;
 
 use super::svg::escaped;
 use crate::format::sentences::{Piece, pieces};

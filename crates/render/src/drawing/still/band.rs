@@ -1,0 +1,128 @@
+//! Draws the band below a still's picture: a caption, a question, or an answer, and the steps' dots.
+
+use super::text::{baseline, draw_paragraph};
+use super::{Step, Text};
+use crate::drawing::svg::{Svg, TextStyle};
+use crate::geometry::layout::Rect;
+use crate::geometry::slide::{Band, Choices, SIZE, wrap};
+
+/// A band's text, fitted to its size.
+pub(super) struct Content<'a> {
+    band: Band,
+    paragraph: &'a str,
+    choices: &'a [String],
+    /// Whether the only choice is the right answer.
+    is_answer: bool,
+    /// An answer comes before its explanation.
+    has_choices_first: bool,
+    step: Option<Step>,
+}
+
+impl<'a> Content<'a> {
+    pub(super) fn new(text: &'a Text, step: Option<Step>) -> Self {
+        let (paragraph, choices): (&str, &[String]) = match text {
+            Text::Caption(caption) => (caption, &[]),
+            Text::Question { question, choices } => (question, choices),
+            Text::Answer { question, choice, because } => {
+                (because.as_ref().unwrap_or(question), std::slice::from_ref(choice))
+            }
+        };
+
+        Self {
+            band: Band::fit(paragraph, choices, step.is_some()),
+            paragraph,
+            choices,
+            is_answer: matches!(text, Text::Answer { .. }),
+            has_choices_first: matches!(text, Text::Answer { because: Some(_), .. }),
+            step,
+        }
+    }
+
+    pub(super) fn picture_size(&self) -> (f64, f64) {
+        if self.is_empty() { SIZE } else { self.band.picture_size() }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.paragraph.is_empty() && self.step.is_none()
+    }
+
+    /// The paragraph as a description of the image.
+    pub(super) fn plain_text(&self) -> String {
+        self.paragraph.replace('`', "")
+    }
+
+    pub(super) fn draw(&self, svg: &mut Svg) {
+        if self.is_empty() {
+            return;
+        }
+
+        let Band { height, font_size, choices } = self.band;
+        let edge = SIZE.1 - height;
+        svg.line((0.0, edge), (SIZE.0, edge), &format!("stroke=\"{}\"", svg.colors.get("line")));
+
+        let lines = wrap(self.paragraph, font_size, Band::TEXT_WIDTH);
+        let line_height = font_size * Band::LINE_HEIGHT;
+        let text_height = lines.len() as f64 * line_height;
+
+        let top = edge + Band::PADDING;
+        let (text_top, choices_top) = if self.has_choices_first {
+            (top + choices.total_height(), top)
+        } else {
+            (top, top + text_height + Choices::GAP)
+        };
+        let text_size = (Band::TEXT_WIDTH, text_height);
+        let area = Rect::around(SIZE.0 / 2.0, text_top + text_height / 2.0, text_size);
+        draw_paragraph(svg, &lines, &area, (font_size, line_height));
+
+        for index in 0..self.choices.len() {
+            self.draw_choice(svg, index, choices_top);
+        }
+        if let Some(step) = self.step {
+            draw_dots(svg, step);
+        }
+    }
+
+    /// Draws one box of the grid that starts at `top`.
+    fn draw_choice(&self, svg: &mut Svg, index: usize, top: f64) {
+        let grid @ Choices { font_size, columns, width, height, .. } = self.band.choices;
+        let left = Band::MARGIN + (index % columns) as f64 * (width + Choices::GAP);
+        let top = top + (index / columns) as f64 * (height + Choices::GAP);
+        let place = Rect::around(left + width / 2.0, top + height / 2.0, (width, height));
+
+        let colors =
+            if self.is_answer { ["good-ground", "good"] } else { ["surface", "line-strong"] };
+        let [background, border] = colors.map(|name| svg.colors.get(name));
+        svg.rect(&place, 6.0, &format!("fill=\"{background}\" stroke=\"{border}\""));
+
+        let mark_left = left + Choices::PADDING.0;
+        if self.is_answer {
+            // A check mark in the text would depend on the viewer's fonts.
+            let check = format!("M{mark_left:.1} {:.1}l5 5 9-11", place.y + 0.5);
+            svg.path(check, &format!("fill=\"none\" stroke=\"{border}\" stroke-width=\"2.5\""));
+        } else {
+            let at = (mark_left, baseline(place.y, font_size));
+            let faint = svg.colors.get("ink-faint");
+            svg.text(at, TextStyle::sans(font_size), faint, &(index + 1).to_string());
+        }
+
+        let label_width = grid.label_width();
+        let lines = wrap(&self.choices[index], font_size, label_width);
+        let line_height = font_size * Choices::LINE_HEIGHT;
+        let middle = mark_left + Choices::NUMBER_WIDTH + label_width / 2.0;
+        let area = Rect::around(middle, place.y, (label_width, lines.len() as f64 * line_height));
+        draw_paragraph(svg, &lines, &area, (font_size, line_height));
+    }
+}
+
+/// Draws a dot for each step, filled up to the current one. A long lesson gets smaller dots.
+fn draw_dots(svg: &mut Svg, Step { number, count }: Step) {
+    let usual_pitch = Band::DOT_SIZE + Band::DOT_GAP;
+    let pitch = usual_pitch.min(Band::TEXT_WIDTH / count as f64);
+    let radius = (Band::DOT_SIZE * pitch / usual_pitch).round() / 2.0;
+
+    for index in 0..count {
+        let color = svg.colors.get(if index < number { "ink" } else { "line" });
+        let x = Band::MARGIN + radius + index as f64 * pitch;
+        svg.circle((x, SIZE.1 - Band::DOTS_HEIGHT / 2.0), radius, &format!("fill=\"{color}\""));
+    }
+}

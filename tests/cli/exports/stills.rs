@@ -1,0 +1,200 @@
+//! Stills of lessons, demonstrations, boards, and runs.
+
+use expect_test::expect;
+use kvorum_course::{Entry, Lesson, LessonTranscript};
+use kvorum_playground::Playground;
+use kvorum_playground::director::Demonstration;
+use kvorum_render::drawing::colors::{Colors, Theme};
+use kvorum_render::drawing::still::{Still, demonstration_stills, lesson_stills};
+use roxmltree::{Document, Node};
+
+use crate::folder::{Folder, assert_contains_all};
+
+fn stills_of(text: &str) -> Vec<Still> {
+    let lesson = Lesson::parse(text).unwrap();
+    lesson_stills(&lesson, &LessonTranscript::run(&lesson).into_all_steps().unwrap())
+}
+
+/// The still of a built-in lesson that has this file name, such as `safety-06a-question`.
+fn still_named(name: &str) -> String {
+    let (id, _) = name.split_at(name.find(|it: char| it.is_ascii_digit()).unwrap() - 1);
+    let stills = stills_of(Entry::named(id).unwrap().text);
+    stills.iter().find(|still| still.file_stem(id) == name).unwrap().to_svg(Theme::Light)
+}
+
+/// The lines of text in an image, joined with spaces.
+fn words(svg: &str) -> String {
+    let document = Document::parse(svg).unwrap();
+    let line = |text: Node| -> String {
+        text.descendants().filter(Node::is_text).filter_map(|it| it.text()).collect()
+    };
+    let lines = document.descendants().filter(|node| node.has_tag_name("text")).map(line);
+    lines.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_question_hides_its_answer_and_the_next_still_gives_it() {
+    let question = still_named("safety-03a-question");
+    let answer = still_named("safety-03b-answer");
+    let green = Colors::light().get("good-ground");
+
+    assert_contains_all(&words(&question), &["Can it win term 3?", "n1 Leader", "3 Yes, and even"]);
+    assert!(!question.contains(green) && !question.contains("only needs"), "{question}");
+
+    assert_contains_all(&words(&answer), &["n5 Leader", "Yes, with votes", "only needs"]);
+    assert!(answer.contains(green) && !answer.contains("Yes, and even"), "{answer}");
+}
+
+#[test]
+fn a_question_hides_the_badge_that_says_whether_the_leader_can_commit() {
+    let [question, answer] = ["05a-question", "05b-answer"]
+        .map(|part| words(&still_named(&format!("changing-members-{part}"))));
+
+    assert_contains_all(&answer, &["reaches 1, needs 2"]);
+    assert!(!question.contains("reaches 1"), "{question}");
+}
+
+#[test]
+fn the_still_of_a_split_vote_has_two_candidates_and_no_leader() {
+    let still = words(&still_named("split-vote-04"));
+
+    assert_contains_all(&still, &["This is called a split vote", "n1 Candidate", "n2 Candidate"]);
+    assert!(!still.contains("Leader"), "{still}");
+}
+
+#[test]
+fn a_still_shows_what_its_step_is_about() {
+    for (name, subject) in [
+        ("log-matching-01", "prevLogIndex 1, prevLogTerm 1"),
+        ("log-matching-05", "next 4, match 3"),
+        ("linearizability-02", "c2: set Lima"),
+        ("locks-04", "No longer true"),
+        ("stale-read-03b-answer", "stale: "),
+    ] {
+        assert_contains_all(&words(&still_named(name)), &[subject]);
+    }
+    assert!(!words(&still_named("one-copy-02")).contains("term"), "terms aren't explained yet");
+}
+
+#[test]
+fn a_still_has_only_what_slide_tools_can_import() {
+    const ELEMENTS: [&str; 8] = ["svg", "title", "g", "rect", "circle", "path", "text", "tspan"];
+    let is_color =
+        |value: &str| value == "none" || (value.starts_with('#') && value.len() == "#rrggbb".len());
+
+    let lessons = ["safety", "linearizability", "locks"].map(|id| Entry::named(id).unwrap().text);
+    for (still, theme) in
+        lessons.into_iter().flat_map(stills_of).zip([Theme::Light, Theme::Dark].into_iter().cycle())
+    {
+        let svg = still.to_svg(theme);
+        let document = Document::parse(&svg).unwrap();
+
+        assert_eq!(svg.matches("<svg").count(), 1);
+        for element in document.descendants().filter(Node::is_element) {
+            let colors = ["fill", "stroke"].into_iter().filter_map(|it| element.attribute(it));
+            assert!(ELEMENTS.contains(&element.tag_name().name()), "{element:?}");
+            assert!(colors.into_iter().all(is_color), "{element:?}");
+            assert!(!element.has_attribute("style"), "{element:?}");
+        }
+    }
+}
+
+const OWN_LESSON: &str = "# Mine\n#\n#id mine\n#chapter mine\ncluster 3 seed 1\n\
+    #: <b>n1</b> & `a<b`\n#note Only for me\ntimeout n1\nwait leader\n#: It crashes.\nkill n1\n";
+
+#[test]
+fn a_caption_stays_text_and_a_private_note_stays_out() {
+    let svg = stills_of(OWN_LESSON)[0].to_svg(Theme::Light);
+
+    assert_contains_all(&words(&svg), &["<b>n1</b> & a<b"]);
+    assert!(!svg.contains("Only for me"));
+}
+
+/// The crash happens at the very time at which the first step ends.
+#[test]
+fn the_animation_of_a_step_ends_before_the_next_step_acts() {
+    let lesson = Lesson::parse(OWN_LESSON).unwrap();
+    let mut playground = Playground::new(1, 1);
+    let steps = LessonTranscript::run_in(&lesson, &mut playground).into_all_steps().unwrap();
+    let still = lesson_stills(&lesson, &steps).remove(0);
+
+    let mut film = playground.film(steps[0].span, 2);
+    let mut frames = Vec::new();
+    while !film.is_whole() {
+        frames.extend(film.advance().map(|it| words(&still.leading_up(it).to_svg(Theme::Light))));
+    }
+
+    assert_contains_all(&frames[0], &["n1 Pre-vote"]);
+    assert_contains_all(&frames[1], &["n1 Leader"]);
+}
+
+#[test]
+fn every_step_of_a_demonstration_is_drawn_once_its_moment_has_come() {
+    for demonstration in Demonstration::CLASSICS.into_iter().chain(Demonstration::OF_CLIENTS) {
+        let stills = demonstration_stills(demonstration).unwrap();
+
+        assert_eq!(stills.len(), kvorum_playground::demonstrations::steps(demonstration));
+        for still in stills {
+            let svg = still.to_svg(Theme::Light);
+            let document = Document::parse(&svg).unwrap();
+            let title = document.descendants().find(|node| node.has_tag_name("title"));
+            let caption = title.and_then(|title| title.text()).expect("a caption");
+            assert!(!caption.contains("Waiting for"), "{caption}");
+        }
+    }
+}
+
+#[test]
+fn the_command_saves_the_chosen_steps_under_names_that_sort_in_order() {
+    let folder = Folder::with_files(&[]);
+
+    let listing = folder.stdout("export stills safety --steps 5-6 --dark --into safety", 0);
+
+    expect![[r#"
+        safety/safety-05.svg
+        safety/safety-06a-question.svg
+        safety/safety-06b-answer.svg
+    "#]]
+    .assert_eq(&listing.replace('\\', "/"));
+    assert!(folder.read("safety/safety-05.svg").contains(Colors::dark().get("surface")));
+}
+
+#[test]
+fn the_command_prints_a_single_still_of_any_source() {
+    let script = "cluster 3 seed 1\nwait leader\nset color blue\n";
+    let board = "S1: 1 2 4\nS2: 1 2\nS3: 1 3";
+    let folder = Folder::with_files(&[("own", OWN_LESSON), ("run", script), ("board", board)]);
+
+    for (source, expected) in [
+        ("own --steps 2", "n1 Down"),
+        ("http://localhost/?embed=slide&lesson=one-write --steps 1", "all five logs are empty"),
+        ("demonstration=half-transfer --steps 1", "Ada wants to move 50"),
+        ("run", "color blue"),
+        ("board", "n3 S3 1 3"),
+    ] {
+        let svg = folder.stdout(&format!("export stills {source}"), 0);
+        assert_contains_all(&words(&svg), &[expected]);
+    }
+}
+
+#[test]
+fn the_command_explains_what_it_cannot_export() {
+    let folder = Folder::with_files(&[("own", OWN_LESSON), ("run", "cluster 3 seed 1")]);
+    let error = |arguments| folder.stdout_and_stderr(&format!("export {arguments}"), 2).1;
+
+    let errors = [
+        "stills own",
+        "stills own --steps 2-3",
+        "stills run --steps 1",
+        "stills demonstration=two",
+        "csv run --dark",
+    ];
+
+    expect![[r#"
+        error: This export has 2 images. Add `--into FOLDER` to save them.
+        error: There is no step 3. It has 2 steps.
+        error: Only a lesson or a demonstration has steps.
+        error: There is no demonstration “two”. Choose one of these: two-leaders, lost-write, rising-terms, lost-update, frozen-holder, half-transfer.
+        error: --steps and --dark apply only to the `stills` format.
+    "#]].assert_eq(&errors.map(error).concat());
+}
