@@ -63,7 +63,7 @@ const MAX_VALUE_BYTES: usize = 65_536;
 
 #[test]
 fn every_backend_gives_the_same_responses() {
-    for backend in [Backend::Demonstration].into_iter().chain(BACKENDS) {
+    for backend in [Backend::Temporary].into_iter().chain(BACKENDS) {
         let server = Server::with_backend(backend, 3);
         let mut client = server.client();
 

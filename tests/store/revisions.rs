@@ -46,8 +46,8 @@ fn run_checks(backend: Backend) {
 }
 
 #[test]
-fn a_demonstration_passes_the_checks() {
-    run_checks(Backend::Demonstration);
+fn a_temporary_store_passes_the_checks() {
+    run_checks(Backend::Temporary);
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub(crate) const TOKEN: &str = "open-sesame-open-sesame";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Backend {
     /// The built-in cluster without `--data` or `--listen`. It has only the app's address.
-    Demonstration,
+    Temporary,
     BuiltIn,
     /// An etcd cluster that Kvorum starts.
     StartedEtcd,
@@ -204,7 +204,7 @@ impl Server {
     fn with_scheme(backend: Backend, size: usize, scheme: &str) -> Self {
         println!("{backend:?}");
         match backend {
-            Backend::Demonstration => Self::without_token(""),
+            Backend::Temporary => Self::without_token(""),
             Backend::BuiltIn => Self::launch("--data data", scheme),
             Backend::StartedEtcd => {
                 Self::launch(&format!("etcd {size} --fast --data data"), scheme)

@@ -128,7 +128,7 @@ fn watchers_do_not_each_get_a_copy_of_the_data() {
     const VALUE_BYTES: usize = 64_000;
     const GROUP_SIZE: usize = 100;
 
-    for backend in [Backend::BuiltIn, Backend::Demonstration] {
+    for backend in [Backend::BuiltIn, Backend::Temporary] {
         let server = Server::with_backend(backend, 1);
         let mut client = server.client();
         for key in 0..KEYS {

@@ -7,7 +7,7 @@ use kvorum_determinism::time::RealTime;
 pub struct Limits {
     /// The size of a request body, in bytes.
     pub request_bytes: usize,
-    /// The number of requests that can be waiting for a demonstration or a real cluster at once.
+    /// The number of requests that can be waiting for a temporary store or a real cluster at once.
     pub waiting: usize,
     /// The number of watches that can be waiting at once.
     pub watches: usize,

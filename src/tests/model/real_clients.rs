@@ -46,7 +46,7 @@ fn cards(state: &AppState) -> Vec<String> {
 }
 
 #[test]
-fn a_program_has_a_card_in_a_demonstration_and_a_store_but_not_in_a_lesson() {
+fn a_program_has_a_card_in_either_kind_of_store_but_not_in_a_lesson() {
     for server in [Server::default(), Server::of_store(StoreServer::new())] {
         let mut world = open_with_ada(server);
         assert_eq!(cards(&world.state), ["Ada"]);

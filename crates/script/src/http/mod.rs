@@ -1,9 +1,9 @@
 //! The store's HTTP API, as documented in `docs/reference/http.md`. Its routes and responses follow
 //! those of the small Go store that Kvorum grew out of.
 //!
-//! This module decides what a request means and what its response says, for a demonstration, a
-//! store, a class, a real cluster, and the `curl` command in scripts. It does no I/O. A request
-//! goes through three steps:
+//! This module decides what a request means and what its response says, for the built-in store,
+//! a class, a real cluster, and the `curl` command in scripts. It does no I/O. A request goes
+//! through three steps:
 //!
 //! 1. [`Route::parse`] turns its path and parameters into a [`Route`], or rejects it. This happens
 //!    once, so no later step sees a path or a parameter.

@@ -2,7 +2,7 @@
 //!
 //! HTTP defines `GET` as harmless, so proxies and client libraries repeat it after a broken
 //! connection, and browsers send it ahead of time for links that you might follow. The app's port
-//! still accepts writes by `GET`, which are the easiest to type in a demonstration.
+//! still accepts writes by `GET`, which are the easiest to type in a lecture.
 
 use axum::extract::Request;
 use axum::http::header::ALLOW;

@@ -76,7 +76,7 @@ pub(crate) struct Handle {
     pub(super) _thread: Option<Arc<JoinOnDrop>>,
     /// Clone this receiver to get the updates for the class.
     pub(crate) broadcast: watch::Receiver<Broadcast>,
-    /// Where the store keeps its data, or `None` in demo mode.
+    /// Where the store keeps its data, or `None` for a temporary store.
     pub(crate) location: Option<StoreLocation>,
     pub(super) page_counter: Arc<AtomicU64>,
 }

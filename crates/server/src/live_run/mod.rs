@@ -2,9 +2,9 @@
 //!
 //! The server chooses one of two modes at startup:
 //!
-//! - In [`demo`] mode, the default, an open browser tab runs the cluster. An HTTP client waits for
-//!   its response while the tab animates the request. If no tab is open, the server runs the
-//!   cluster itself.
+//! - In a [`temporary`] store, the default, an open browser tab runs the cluster. An HTTP client
+//!   waits for its response while the tab animates the request. If no tab is open, the server runs
+//!   the cluster itself.
 //! - In [`store`] mode, which is selected by `--data` or `--listen`, the server always runs the
 //!   cluster, and tabs only follow along. This keeps a slow or paused tab from holding up clients.
 //!
@@ -12,10 +12,10 @@
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
 mod classroom;
-mod demo;
 mod handle;
 mod monitor;
 mod store;
+mod temporary;
 
 use std::iter;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 use crate::simulation::modules::FollowedLab;
 use anyhow::{Context, Result};
 use classroom::Classroom;
-use demo::DemoRun;
+use temporary::TemporaryRun;
 use handle::{JoinOnDrop, Message};
 use kvorum_raft::Index;
 use kvorum_script::CurlAnswer;
@@ -59,7 +59,7 @@ const MAX_BATCH_SIZE: usize = 256;
 /// The channel on which a client is waiting for its response.
 type Requester = oneshot::Sender<Reply>;
 
-/// The interface that the live run's thread uses to drive either demo mode or store mode.
+/// The interface that the live run's thread uses to drive either mode.
 trait LiveRun {
     fn classroom(&mut self) -> Option<&mut Classroom>;
 
@@ -100,12 +100,12 @@ trait LiveRun {
 }
 
 impl Handle {
-    /// Starts the live run in demo mode. In a class, only a tab with the token can run the cluster.
-    pub(crate) fn spawn_demo(
+    /// Starts a temporary store. In a class, only a tab with the token can run the cluster.
+    pub(crate) fn spawn_temporary(
         class: Option<(Class, Token)>,
         lab: Option<ServedLab>,
     ) -> Result<Self> {
-        Self::spawn(class, None, |classroom| DemoRun::new(classroom, lab.map(FollowedLab::new)))
+        Self::spawn(class, None, |classroom| TemporaryRun::new(classroom, lab.map(FollowedLab::new)))
     }
 
     /// Starts the live run in store mode, resuming the cluster in the data folder if there is one.

@@ -1,5 +1,4 @@
-//! Creates, restores, and runs the server's own simulated cluster. Demo mode and store mode share
-//! this code.
+//! Creates, restores, and runs the server's own simulated cluster. Both modes share this code.
 
 pub(crate) mod modules;
 pub(crate) mod restore;

@@ -1,4 +1,4 @@
-//! Lifetimes in real time, in a demonstration and in a class.
+//! Lifetimes in real time, in a temporary store and in a class.
 #![expect(clippy::disallowed_methods, reason = "these lifetimes are in real time")]
 
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ use crate::support::{assert_no_violations, get_json, start_server};
 const UNTIL_LOCK_IS_GONE: &str = "/watch?key=lock&revision=2&wait=50s";
 
 #[tokio::test]
-async fn a_key_expires_in_a_demonstration_without_a_tab() {
+async fn a_key_expires_in_a_temporary_store_without_a_tab() {
     let server = start_server().await;
 
     let started = Instant::now();

@@ -1,7 +1,7 @@
 //! Helpers for tests that need a running server. Start a [`Server`], and then use a [`Client`] to
 //! send it requests, or [`CheckedClients`] to also check that the responses are linearizable.
 //!
-//! Three types stand in for the app. A [`HostTab`] runs the cluster of a demonstration, a
+//! Three types stand in for the app. A [`HostTab`] runs the cluster of a temporary store, a
 //! [`FollowerTab`] follows a store, and a [`Participant`] takes part in a class.
 #![cfg(any(unix, windows))]
 

@@ -1,7 +1,7 @@
 //! Follows the programs that name themselves with `client=`, so that the app can show their cards.
 //!
-//! This happens in front of the cluster, and uses only its API, so it works the same way for a
-//! demonstration, a store, and etcd. Nothing is stored, and a request without a name bypasses it.
+//! This happens in front of the cluster, and uses only its API, so it works the same way for the
+//! built-in store and for etcd. Nothing is stored, and a request without a name bypasses it.
 //!
 //! - [`roster`] lists the programs, and updates them from their requests and responses.
 //! - [`holds`] works out which keys a program holds, and [`labels`] describes its requests.

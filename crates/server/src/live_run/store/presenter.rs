@@ -89,7 +89,7 @@ impl StoreRun {
             FromPage::Declined { ticket } => {
                 presenter.relay_answer(ticket, CurlAnswer::unavailable(HOST_LEFT.to_string()));
             }
-            // This only matters in demo mode.
+            // This only matters to a temporary store.
             FromPage::KeptAs(_) => {}
             // The caller handles these.
             FromPage::Hello

@@ -324,7 +324,7 @@ fn a_store_with_many_keys_has_short_runs() {
     assert!(dump(&mut start(&folder)) == keys);
 }
 
-/// The limit on waiting requests applies only to a demonstration and to a real cluster.
+/// The limit on waiting requests applies only to a temporary store and to a real cluster.
 #[test]
 fn a_store_accepts_any_number_of_requests_at_once() {
     let mut live_run = StoreRun::new(None, None);

@@ -1,8 +1,8 @@
-//! Shows a demonstration's cluster to the [`Monitor`](crate::live_run::monitor::Monitor), which
+//! Shows a temporary store to the [`Monitor`](crate::live_run::monitor::Monitor), which
 //! ends watches and expires keys.
 //!
 //! While a tab is running the cluster, the server has only its recording. To see the keys, it
-//! replays that in a *mirror*, as a participant in a class does. Most demonstrations need no
+//! replays that in a *mirror*, as a participant in a class does. Most temporary stores need no
 //! mirror, so there isn't one until a client watches something or a key has a real lifetime.
 
 use kvorum_playground::gateway::{has_real_lifetimes, unsupported_by_programs};
@@ -12,7 +12,7 @@ use kvorum_script::{Route, Watch};
 use kvorum_server_protocol::{LiveRequest, Position, continues};
 use tokio::sync::oneshot;
 
-use super::{DemoRun, Runner};
+use super::{TemporaryRun, Runner};
 use crate::live_run::{Requester, reply};
 use crate::simulation::modules::runs_programs;
 use crate::simulation::{AWAKE_AFTER_REQUEST, DEFAULT_NODE_COUNT, DEFAULT_SEED};
@@ -59,7 +59,7 @@ fn actions_of(run: &SavedRun) -> &[TimedAction] {
     branch.map_or(&[], |branch| branch.recording.actions.as_slice())
 }
 
-impl DemoRun {
+impl TemporaryRun {
     pub(super) fn start_watch(&mut self, watch: Watch, requester: Requester) {
         let has_programs = match &self.runner {
             Runner::Server(playground) => playground.has_programs() || self.parked_run.is_some(),

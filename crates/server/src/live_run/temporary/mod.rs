@@ -1,5 +1,5 @@
-//! Demo mode, in which a browser tab runs the cluster whenever one is open. That tab is called the
-//! *host*. Without a host, the server runs the cluster itself, as described in [`time`].
+//! A temporary store, whose cluster runs in a browser tab whenever one is open. That tab is called
+//! the *host*. Without a host, the server runs the cluster itself, as described in [`time`].
 //!
 //! Whichever side is running the cluster responds to [`requests`] from HTTP clients and
 //! participants, and a class sees what that side is showing. [`handover`] moves the run from one
@@ -43,7 +43,7 @@ struct Host {
     mirror: Mirror,
 }
 
-pub(super) struct DemoRun {
+pub(super) struct TemporaryRun {
     runner: Runner,
     successor: Option<Successor>,
     /// The run as the last host left it, if it was paused or rewound. While this is set, time
@@ -75,7 +75,7 @@ pub(super) struct DemoRun {
     needs_mirror: bool,
 }
 
-impl LiveRun for DemoRun {
+impl LiveRun for TemporaryRun {
     fn classroom(&mut self) -> Option<&mut Classroom> {
         self.classroom.as_mut()
     }
@@ -158,7 +158,7 @@ impl LiveRun for DemoRun {
     }
 }
 
-impl DemoRun {
+impl TemporaryRun {
     pub(super) fn new(classroom: Option<Classroom>, lab: Option<FollowedLab>) -> Self {
         Self {
             runner: Runner::Server(Box::new(new_cluster(lab.as_ref()))),

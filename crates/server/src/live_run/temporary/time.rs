@@ -6,7 +6,7 @@
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::Input;
 
-use super::{DemoRun, Runner};
+use super::{TemporaryRun, Runner};
 use crate::class::Class;
 use crate::simulation::resume_if_paused;
 
@@ -18,7 +18,7 @@ pub(super) const AWAKE_WITHOUT_HOST: RealTime = RealTime::from_secs(10);
 /// Enough for the missing writes and the requests behind them, even if both have to be resent.
 const MAX_REQUEST_ROUNDS: usize = 4;
 
-impl DemoRun {
+impl TemporaryRun {
     /// Whether any participants are connected to the class.
     fn is_watched(&self) -> bool {
         self.class().is_some_and(Class::has_connected_participants)

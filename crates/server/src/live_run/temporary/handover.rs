@@ -24,7 +24,7 @@ use kvorum_server_protocol::{
 use super::early_writes::MAX_KEYS;
 use super::time::AWAKE_WITHOUT_HOST;
 use super::watching::Mirror;
-use super::{DemoRun, Host, Runner};
+use super::{TemporaryRun, Host, Runner};
 use crate::live_run::handle::send_to_page;
 use crate::live_run::{PageId, TOO_LARGE, ToPage};
 use crate::logging::log;
@@ -46,7 +46,7 @@ pub(super) fn notify_not_host(to_page: &ToPage) {
     send_to_page(to_page, FromServer::Hosted);
 }
 
-impl DemoRun {
+impl TemporaryRun {
     /// Asks the current host to leave so that `page` can take over. If no other tab is the host,
     /// the request is treated as an ordinary offer.
     pub(super) fn handle_takeover(&mut self, page: PageId, offered: OfferedRun, to_page: ToPage) {

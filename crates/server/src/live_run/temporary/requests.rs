@@ -12,7 +12,7 @@ use kvorum_sim::cluster::Operation;
 use tokio::sync::mpsc::error::TrySendError;
 
 use super::early_writes::EarlyWrites;
-use super::{DemoRun, Runner};
+use super::{TemporaryRun, Runner};
 use crate::live_run::{PageId, Requester, reply, reply_unavailable};
 use crate::simulation::modules::{can_replay, parked_reason};
 use crate::simulation::restore::ReplayError;
@@ -80,7 +80,7 @@ impl Requests {
     }
 }
 
-impl DemoRun {
+impl TemporaryRun {
     /// Starts or queues a client's request, unless too many are already waiting.
     pub(super) fn handle_request(&mut self, request: LiveRequest, requester: Requester) {
         if let Route::Watch(watch) = request.route {
