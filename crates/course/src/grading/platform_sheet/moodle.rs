@@ -17,6 +17,7 @@ use super::layout::{GradeColumn, Layout, SheetStudent, restore_headings};
 use super::numbers::{is_number, with_decimal_point};
 use super::rows::Row;
 use super::{MIN_FILLED_CELLS, NO_VALUE, Platform, SheetError};
+use crate::grading::submissions::worksheet::{MIN_GRADE_COLUMN, is_date, participant_number};
 
 const IDENTIFIER: &str = "Identifier";
 const GRADE: &str = "Grade";
@@ -24,9 +25,6 @@ const GRADING_DATE: &str = "Last modified (grade)";
 
 /// The headings that the importer requires in an English course.
 const IMPORTED_HEADINGS: [&str; 3] = [IDENTIFIER, GRADE, GRADING_DATE];
-
-/// A worksheet has at least an identifier and a status before the grade.
-const MIN_GRADE_COLUMN: usize = 2;
 
 /// How "Grade can be changed" marks a locked grade. Moodle writes its language's word for "no".
 const WORDS_FOR_NO: &str = "no nein non nee nej nei não nie ne nē ei ez jo le na nage nem nu níl \
@@ -129,16 +127,6 @@ fn read_participants(rows: &mut [Row]) -> Result<Vec<SheetStudent>, SheetError> 
     Ok(students)
 }
 
-/// Extracts the number from an identifier such as "Participant 101" or "Teilnehmer/in101".
-fn participant_number(identifier: &str) -> Option<&str> {
-    let word = identifier.trim_end_matches(|letter: char| letter.is_ascii_digit());
-    let number = &identifier[word.len()..];
-
-    // A row that was split at the wrong delimiter can end in a number too.
-    let is_word = word.contains(char::is_alphabetic) && !word.contains([',', ';', '\t']);
-    if is_word && !number.is_empty() { Some(number) } else { None }
-}
-
 /// Lists the columns that look like grades. Such a column has only numbers or blanks, and is
 /// followed by the maximum grade, which is the same in every row, and then by text.
 fn find_grade_columns(rows: &[Row]) -> Vec<usize> {
@@ -209,17 +197,6 @@ fn find_date_columns(rows: &[Row], grade_column: usize) -> Vec<usize> {
 
 fn has_dates(rows: &[Row], column: usize) -> bool {
     rows[1..].iter().all(|row| row.cell(column) == NO_VALUE || is_date(row.cell(column)))
-}
-
-/// Whether a cell looks like a date, rather than online text or feedback. The words depend on the
-/// language, so this looks for a short text with at least a day, an hour, and a minute.
-fn is_date(cell: &str) -> bool {
-    const MAX_CHARS: usize = 70;
-    const MIN_NUMBERS: usize = 3;
-
-    let numbers = cell.split(|letter: char| !letter.is_numeric()).filter(|part| !part.is_empty());
-    let is_formula = cell.starts_with(['=', '+', '-', '@']);
-    numbers.count() >= MIN_NUMBERS && cell.chars().count() <= MAX_CHARS && !is_formula
 }
 
 fn is_lowercase(header: &Row) -> bool {

@@ -58,8 +58,6 @@ pub(super) struct Columns {
     others: Vec<usize>,
     /// All columns except a quiz's scores.
     non_scores: Vec<usize>,
-    /// The submission status in Moodle's grading worksheet.
-    status: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,8 +112,7 @@ impl Columns {
     pub(super) fn new(headers: &[String]) -> Self {
         // East Asian keyboards type full-width brackets and letters, which NFKC turns into ASCII.
         let headers: Vec<String> = headers.iter().map(|header| header.nfkc().collect()).collect();
-        let status = headers.iter().position(|header| header == "Status");
-        let mut columns = Self { status, ..Self::default() };
+        let mut columns = Self::default();
         let is_ms_form =
             headers.iter().any(|header| lowercase_words(header) == ["completion", "time"]);
 
@@ -149,13 +146,6 @@ impl Columns {
         }
         sort_name_parts(&mut columns.names, &headers);
         columns
-    }
-
-    /// Whether the row's status is like "Submitted for grading - 2 hours late - Graded".
-    pub(super) fn has_late_status(&self, cells: &[String]) -> bool {
-        let Some(status) = self.status.and_then(|column| cells.get(column)) else { return false };
-        status.starts_with("Submitted")
-            && status.split('-').any(|part| part.trim().ends_with(" late"))
     }
 
     /// Identifies a student by their account or, if they have none, by the cells in their row.

@@ -4,6 +4,7 @@ use crate::grading::submissions::columns::{Columns, is_upload_url};
 use crate::grading::submissions::sender::assign_one_sender;
 use crate::grading::submissions::skipped::SkipReason;
 use crate::grading::submissions::table::{self, Rows};
+use crate::grading::submissions::worksheet::Worksheet;
 use crate::grading::submissions::{
     LinkMatch, MAX_FORM_FIELD_CHARS, NoAnswer, Submission, Submissions, distinct_answers, links,
 };
@@ -20,6 +21,7 @@ struct Layout {
     class_columns: Vec<Option<usize>>,
     /// What the columns without links say about the student.
     columns: Columns,
+    worksheet: Option<Worksheet>,
 }
 
 impl Submissions {
@@ -42,13 +44,24 @@ impl Submissions {
 
         // If nobody has handed in a link yet, any row could be the header.
         let above_links = &rows[..first_link_row.unwrap_or(rows.len())];
-        let (headers, first_student_row) = match table::header_row(above_links, &is_link_column) {
+        let (mut headers, first_student_row) = match table::header_row(above_links, &is_link_column)
+        {
             Some(row) => (column_names(&rows[row].1, width), row + 1),
             None => (column_names(&[], width), first_link_row.unwrap_or(0)),
         };
-        let layout = self.add_columns(headers, is_link_column);
+        let student_rows = &rows[first_student_row..];
 
-        for (line, cells) in &rows[first_student_row..] {
+        let cells: Vec<&[String]> = student_rows.iter().map(|(_, cells)| &cells[..]).collect();
+        let worksheet = match Worksheet::recognize(&headers, &cells) {
+            Ok(worksheet) => worksheet,
+            Err(why) => return self.skip(path, SkipReason::Unusable(why)),
+        };
+        if let Some(worksheet) = &worksheet {
+            worksheet.translate(&mut headers);
+        }
+
+        let layout = Layout { worksheet, ..self.add_columns(headers, is_link_column) };
+        for (line, cells) in student_rows {
             if cells.iter().any(|cell| has_text(cell)) {
                 self.add_row(path, *line, cells, &layout);
             }
@@ -64,7 +77,7 @@ impl Submissions {
 
         // A column of links doesn't identify anyone, whatever its header says.
         let columns = Columns::new(&without_link_columns(&headers, &is_link_column));
-        Layout { headers, is_link_column, class_columns, columns }
+        Layout { headers, is_link_column, class_columns, columns, worksheet: None }
     }
 
     /// Adds a submission for each distinct link in a row, or one that says why there are no links.
@@ -91,6 +104,8 @@ impl Submissions {
         }
 
         let class_cells = layout.class_cells(cells, self.columns.len());
+        let worksheet = layout.worksheet.as_ref();
+        let has_late_status = worksheet.is_some_and(|sheet| sheet.is_late(cells) == Some(true));
         let start = self.answers.len();
         for answer in answers {
             let from = source.clone();
@@ -101,6 +116,7 @@ impl Submissions {
                 cells,
                 answer,
                 sender: None,
+                has_late_status,
             });
         }
         assign_one_sender(&mut self.answers[start..], &source, None);

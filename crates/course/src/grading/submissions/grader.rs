@@ -131,7 +131,7 @@ impl SubmissionGrader {
             sender: if listed.name.is_empty() { submission.sender.clone() } else { None },
             cells: submission.cells.clone(),
             listed_name: submission.listed_name(account.as_ref()),
-            has_late_status: self.columns.has_late_status(&submission.cells),
+            has_late_status: submission.has_late_status,
             account,
             ..GradedSubmission::default()
         };

@@ -25,6 +25,7 @@ pub(crate) mod sender;
 pub(crate) mod skipped;
 mod spreadsheet;
 pub(crate) mod table;
+pub(crate) mod worksheet;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -83,6 +84,8 @@ pub struct Submission {
     pub answer: Result<SubmittedWork, NoAnswer>,
     /// Who handed this in, judging by all the links in its file or row.
     sender: Option<Sender>,
+    /// Whether the submission's row in Moodle's grading worksheet marks it as late.
+    has_late_status: bool,
 }
 
 impl Submission {
@@ -320,6 +323,7 @@ impl Submissions {
             cells: Vec::new(),
             answer,
             sender: None,
+            has_late_status: false,
         });
     }
 

@@ -4,6 +4,7 @@ use expect_test::expect;
 use kvorum_practice::{Misconception, Problem, Response};
 
 use super::{grade_links, gradebook_of, link_to, practice_submission, set};
+use crate::tests::grading::submissions::class_from_text;
 use crate::{Gradebook, PointValues, Points, PracticeSubmission};
 
 /// Answers the first `correct` problems of one of Ada's attempts.
@@ -134,4 +135,49 @@ fn work_is_late_if_the_moodle_worksheet_says_so() {
         let files = [("Ada_7_assignsubmission_file/a.txt", &*link), ("grades.csv", &worksheet)];
         assert_eq!(gradebook_of(&files).students[0].is_late, expected);
     }
+}
+
+/// A worksheet with one row, whose status is followed by a group that resembles a late one.
+fn worksheet(headings: &str, participant: &str, status: &str, submitted: &str) -> String {
+    format!(
+        "{headings},G,N,M,C,S,D\n\
+         {participant}7,Ada Okafor,\"{status}\",Lab - Team 2,,\"2,00\",Ja,\"{submitted}\",-\n"
+    )
+}
+
+#[test]
+fn a_worksheet_in_another_language_says_who_was_late() {
+    const GERMAN: (&str, &str, &str) =
+        ("ID,Vollständiger Name,Status", "Teilnehmer/in", "Montag, 4. Januar 2027, 09:00");
+    const CHINESE: (&str, &str, &str) =
+        ("标识符,全名,状态", "参与者", "2027年01月4日 星期一 09:00");
+    let link = attempt_link(1, 0);
+
+    for ((headings, participant, date), status, has_date, expected) in [
+        (GERMAN, "Abgegeben - 2 Stunden 5 Minuten später - Bewertet", true, true),
+        (GERMAN, "Abgegeben - 1 Tag später - Verlängert bis: 3. Januar 2027, 09:00", true, true),
+        (GERMAN, "Abgegeben - Bewertet - Verlängert bis: 5. Januar 2027, 09:00", true, false),
+        (GERMAN, "Abgegeben - Bewertet", true, false),
+        (GERMAN, "Keine Abgabe - Überfällig seit: 3 Tage 1 Stunde", false, false),
+        (CHINESE, "已提交 - 2 小时之后", true, true),
+        (CHINESE, "已提交", true, false),
+    ] {
+        let sheet = worksheet(headings, participant, status, if has_date { date } else { "-" });
+        let files = [("Ada Okafor_7_assignsubmission_file/a.txt", &*link), ("grades.csv", &sheet)];
+
+        let students = gradebook_of(&files).students;
+
+        let lateness = Vec::from_iter(students.iter().map(|student| student.is_late));
+        assert_eq!(lateness, [expected], "{status}");
+    }
+}
+
+#[test]
+fn a_worksheet_whose_status_cannot_be_found_is_rejected() {
+    let sheet = worksheet("Ki,Nimi,Olo", "Osallistuja ", "Ok - 2 h myöhässä", "4.1.2027 9:00");
+
+    let class = class_from_text("grades.csv", &sheet);
+
+    assert!(class.answers.is_empty());
+    assert!(class.skipped[0].1.to_string().contains("can't tell who was late"));
 }
