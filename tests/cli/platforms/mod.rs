@@ -241,7 +241,12 @@ fn each_student_of_an_untidy_download_has_one_row() {
         (&["last-name-first.csv"], json!([["Ming Wang", "0043", 1], zoe("0042", 1)])),
     ] {
         let arguments = [files, &["--students"]].concat();
-        assert_eq!(json_fields(&arguments, &["/name", "/id", "/passed"]), expected, "{files:?}");
+        let mut rows = json_fields(&arguments, &["/name", "/id", "/tasks"]);
+        for row in rows.as_array_mut().expect("rows") {
+            let marks = row[2].as_object().expect("tasks").values().filter_map(Value::as_str);
+            row[2] = marks.filter(|mark| mark.starts_with("passed")).count().into();
+        }
+        assert_eq!(rows, expected, "{files:?}");
     }
 }
 

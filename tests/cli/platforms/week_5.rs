@@ -199,3 +199,21 @@ fn a_regrade_explains_how_to_make_moodle_accept_it() {
         Entered 2 grades under “Bewertung”.
     "#]].assert_eq(&report.messages);
 }
+
+#[test]
+fn without_the_assignment_nobody_gets_a_total_or_points() {
+    let grade = |flags: &[&str]| grade_in(Path::new(FOLDER), &[&["moodle.zip"], flags].concat());
+
+    for flags in [&[][..], &["--csv"], &["--json"], &["--students", "--csv"]] {
+        let (_, output, _) = grade(flags);
+        assert!(output.contains("Sam Sample"), "{flags:?}: {output}");
+        assert!(!output.contains("0.63") && !output.contains("1.63"), "{flags:?}: {output}");
+    }
+
+    let (_, students, _) = grade(&["--students", "--json"]);
+    assert_eq!(students.matches(r#""passed": null"#).count(), 2, "{students}");
+
+    let (status, sheet, error) = grade(&["--sheet", "moodle-english.csv"]);
+    assert_eq!((status, &*sheet), (Some(2), ""));
+    assert!(error.contains("add --assignment"), "{error}");
+}

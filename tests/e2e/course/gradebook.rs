@@ -188,10 +188,11 @@ async fn grades_are_scaled_and_the_teacher_decides_about_other_points_and_existi
 async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
     let answer = submission("Ada", |problem| problem.key().clone());
     let scenario = async |page: &Page| {
-        // The teacher sets the points without the assignment.
+        // The teacher sets the points without the assignment, so nobody earns them yet.
         page.drop_files(&[("ada.txt", &answer), ("ben.txt", "")]).await?;
         page.fill(&practice_set().title(), "60").await?;
-        page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
+        page.wait_for_text("For totals and points, add your assignment").await?;
+        assert!(!page.text_of("group", "Students").await?.contains("Points:"));
 
         // Later, they start with only the assignment, and then add the submission. Chromium
         // logs an error if a page that nobody has clicked asks before a reload.

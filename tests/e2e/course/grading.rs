@@ -135,7 +135,7 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
         "return [...document.querySelectorAll('.desk-students tbody tr')]
         .map(row => [
             row.cells[0].firstChild.data,
-            parseInt(row.cells[1].innerText),
+            row.querySelectorAll('[data-passed]').length,
             row.cells[0].innerText.includes(\"can't be read\")
         ])";
 
@@ -151,8 +151,12 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
                     .args(names)
                     .current_dir(&folder)
                     .output()?;
-                let row =
-                    |it: &Value| json!([it["name"], it["passed"], it["unreadable"][0].is_string()]);
+                let row = |it: &Value| {
+                    let marks = it["tasks"].as_object().expect("tasks").values();
+                    let passed =
+                        marks.filter_map(Value::as_str).filter(|it| it.starts_with("passed"));
+                    json!([it["name"], passed.count(), it["unreadable"][0].is_string()])
+                };
                 let expected: Value =
                     serde_json::from_slice::<Vec<Value>>(&output.stdout)?.iter().map(row).collect();
 

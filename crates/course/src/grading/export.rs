@@ -13,7 +13,7 @@ impl Gradebook {
     pub fn to_csv(&self, style: CsvStyle) -> String {
         let mut table = CsvTable::new(&self.students);
         table.add_column("name", |student| student.identity.name.clone());
-        table.add_column("passed", |student| student.passed.to_string());
+        table.add_column("passed", |student| optional_cell(self.passed_count(student)));
         table.add_column("minutes", |student| optional_cell(student.minutes));
         table.add_column("hints", |student| student.hints.to_string());
 
@@ -53,7 +53,7 @@ impl Gradebook {
             "name": student.identity.name,
             "email": student.identity.email,
             "id": student.identity.id,
-            "passed": student.passed,
+            "passed": self.passed_count(student),
             "minutes": student.minutes,
             "hints": student.hints,
             "tasks": marks,

@@ -29,13 +29,14 @@ pub struct Gradebook {
     pub hard_tasks: Vec<HardTask>,
     /// The misconceptions in the class's practice sets, starting with the most common one.
     pub misconceptions: Vec<CommonMisconception>,
-    /// Whether the points say more than the number of passed tasks does.
+    /// Whether there are points that say more than the number of passed tasks does.
     pub shows_points: bool,
     pub max_points: Points,
     pub(super) point_values: PointValues,
-    pub(super) has_assignment: bool,
+    /// Without one, any task may be another week's, so nobody gets a total or any points.
+    pub has_assignment: bool,
     /// The number of submissions that brought their own challenge.
-    pub(super) unsupplied_count: usize,
+    unsupplied_count: usize,
     has_too_many_tasks: bool,
 }
 
@@ -63,7 +64,7 @@ impl Gradebook {
         Self {
             hard_tasks: hard_tasks(tasks.len(), &students, graded, has_assignment),
             misconceptions: common_misconceptions(&roster, graded),
-            shows_points: has_practice || values.is_customized(),
+            shows_points: has_assignment && (has_practice || values.is_customized()),
             max_points: tasks.iter().map(|task| values.of(&task.id)).sum(),
             point_values: values.clone(),
             has_assignment,
@@ -74,6 +75,11 @@ impl Gradebook {
         }
     }
 
+    /// How many of the assigned tasks a student has passed, or `None` without an assignment.
+    pub fn passed_count(&self, student: &Student) -> Option<usize> {
+        self.has_assignment.then_some(student.passed)
+    }
+
     /// Lists what the teacher should check before publishing the grades.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::from_iter(self.unreadable_warning());
@@ -82,7 +88,7 @@ impl Gradebook {
         warnings.extend(self.split_name_warning());
         if self.has_too_many_tasks {
             warnings.push(format!(
-                "Only the first {MAX_TASKS} tasks count. Add your assignment to choose the tasks."
+                "Only the first {MAX_TASKS} tasks are shown. Add your assignment to choose the tasks."
             ));
         }
 

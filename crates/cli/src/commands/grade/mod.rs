@@ -48,7 +48,8 @@ pub(crate) struct GradeArgs {
     /// Grade the submissions against this assignment
     ///
     /// Kvorum grades only the tasks in the assignment and any that you add with `--challenge`. It
-    /// also lists missing submissions.
+    /// also lists missing submissions. Without this option, Kvorum checks each submission, but gives
+    /// no totals or points.
     #[arg(long, value_name = "LINK_OR_FILE")]
     assignment: Option<String>,
     /// Print just one row per student
@@ -120,14 +121,8 @@ fn grade_class(args: &GradeArgs, mut job: GradingJob) -> Result<(String, ExitCod
     ensure!(!job.submissions.answers.is_empty(), "No submissions were found in these files.");
 
     // Grading programs can take minutes, so problems with the sheet are reported first.
-    let title = job.assignment.as_ref().map_or("", |assignment| &assignment.title);
-    let sheet = match &args.sheet {
-        Some(file) => Some(TargetSheet::open(file, &args.sheet_args, title)?),
-        None => None,
-    };
-    if let (Some(sheet), Some(assignment)) = (&sheet, &job.assignment) {
-        sheet.check(&Gradebook::new(&[], &[], Some(assignment), &job.point_values))?;
-    }
+    let sheet =
+        args.sheet.as_deref().map(|file| job.open_sheet(file, &args.sheet_args)).transpose()?;
     if sheet.is_some() && args.decimal_comma {
         warn("--decimal-comma doesn't apply to --sheet, which keeps the platform's own style.");
     }
@@ -179,17 +174,16 @@ fn format_grades(
     let columns = &job.submissions.columns;
     let style =
         CsvStyle { delimiter: job.submissions.delimiter, decimal_comma: args.decimal_comma };
+    let values = gradebook.has_assignment.then_some(&job.point_values);
 
     match args {
         GradeArgs { students: true, json: true, .. } => format!("{:#}\n", gradebook.to_json()),
         GradeArgs { students: true, csv: true, .. } => gradebook.to_csv(style),
         GradeArgs { students: true, .. } => table::students_with_notes(gradebook),
         GradeArgs { json: true, .. } => {
-            format!("{:#}\n", submissions_as_json(graded, columns, &job.point_values))
+            format!("{:#}\n", submissions_as_json(graded, columns, values))
         }
-        GradeArgs { csv: true, .. } => {
-            submissions_as_csv(graded, columns, &job.point_values, style)
-        }
+        GradeArgs { csv: true, .. } => submissions_as_csv(graded, columns, values, style),
         GradeArgs { .. } => table::report(&listed_submissions(graded, columns), gradebook),
     }
 }
@@ -222,6 +216,17 @@ impl GradingJob {
         let tasks = assignment.as_ref().map(assigned_tasks).unwrap_or_default();
         let point_values = args.adjustments.point_values(&tasks)?;
         Ok(Self { submissions, assignment, grader, point_values })
+    }
+
+    /// Opens the file for `--sheet`, and checks that it can take this assignment's grades.
+    fn open_sheet(&self, file: &Path, args: &SheetArgs) -> Result<TargetSheet> {
+        let assignment = self.assignment.as_ref();
+        let assignment =
+            assignment.context("--sheet needs to know your tasks, so add --assignment.")?;
+
+        let sheet = TargetSheet::open(file, args, &assignment.title)?;
+        sheet.check(&Gradebook::new(&[], &[], Some(assignment), &self.point_values))?;
+        Ok(sheet)
     }
 
     /// Grades every submission, testing up to `workers` programs at a time.

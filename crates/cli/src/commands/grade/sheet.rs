@@ -129,9 +129,6 @@ fn scaling_advice(question: ScalingQuestion) -> &'static str {
         ScalingQuestion::NoMaximum | ScalingQuestion::NoPoints => {
             "To enter the points as they are, add --no-scale."
         }
-        ScalingQuestion::NoAssignment { .. } => {
-            "Add --assignment, or else choose --scale or --no-scale."
-        }
         ScalingQuestion::OtherTotal { .. } => {
             "Change --points, add --scale to scale them, or add --no-scale to enter them as they are."
         }

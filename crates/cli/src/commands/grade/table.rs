@@ -28,7 +28,7 @@ const SHRINKABLE_COLUMNS: usize = 4;
 /// Formats the default output: the submissions, the students, and how many submissions passed.
 pub(super) fn report(listed: &[ListedSubmission<'_>], gradebook: &Gradebook) -> String {
     let submissions = submissions_with_notes(listed);
-    let students = student_lines(gradebook).concat();
+    let students = student_lines(gradebook).concat() + note_on_totals(gradebook);
     let misconceptions = common_misconceptions(gradebook);
 
     let passed = listed.iter().filter(|listing| listing.graded.passed()).count();
@@ -61,19 +61,27 @@ pub(super) fn students_with_notes(gradebook: &Gradebook) -> String {
         line.extend(student.flagged.iter().map(|note| wrap_note(&format!("flagged: {note}"))));
         line.extend(student.remarks.iter().map(|note| wrap_note(note)));
     }
-    lines.concat()
+    lines.concat() + note_on_totals(gradebook)
+}
+
+fn note_on_totals(gradebook: &Gradebook) -> &'static str {
+    if gradebook.has_assignment {
+        return "";
+    }
+    "\nFor totals and points, add --assignment, which says which tasks were due.\n"
 }
 
 /// Formats the table of students as a header followed by one line per student.
 fn student_lines(gradebook: &Gradebook) -> Vec<String> {
     let cells = |student: &Student| {
         let scores: Vec<_> = student.scores.iter().flatten().map(Score::to_string).collect();
+        let passed = gradebook.passed_count(student);
         [
             student.identity.name.clone(),
             student.identity.email.clone(),
             student.identity.id.clone(),
             scores.join(", "),
-            format!("{} of {}", student.passed, gradebook.tasks.len()),
+            optional_cell(passed.map(|passed| format!("{passed} of {}", gradebook.tasks.len()))),
             optional_cell(gradebook.shows_points.then_some(student.points)),
             student.hints.to_string(),
             optional_cell(student.minutes),

@@ -62,6 +62,7 @@ impl fmt::Display for Platform {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SheetError {
     UnknownFormat,
+    NoAssignment,
     /// The row with this number is wider or narrower than the header.
     UnevenRow(usize),
     /// The row with this number in Moodle's worksheet isn't a student's.
@@ -88,6 +89,10 @@ impl fmt::Display for SheetError {
             Self::UnknownFormat => f.write_str(
                 "This isn't a Canvas gradebook or a Moodle grading worksheet. Use the CSV file \
                  that you exported, without moving or renaming its columns.",
+            ),
+            Self::NoAssignment => f.write_str(
+                "Kvorum needs your assignment to fill in a sheet, because only that says which \
+                 tasks were due.",
             ),
             Self::UnevenRow(row) => write!(
                 f,
@@ -246,6 +251,10 @@ impl GradeSheet {
         column: &str,
         options: FillOptions,
     ) -> Result<FilledSheet, SheetError> {
+        if !gradebook.has_assignment {
+            return Err(SheetError::NoAssignment);
+        }
+
         let column = self.find_column(column)?;
         if is_ambiguous(&column.maximum) {
             return Err(SheetError::AmbiguousMaximum(column.maximum.clone()));

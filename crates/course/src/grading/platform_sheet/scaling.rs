@@ -2,7 +2,7 @@
 //!
 //! If the teacher has set no points, they only care about the share of the work that's done, so we
 //! scale. If their points don't add up to the maximum, they could be weights, extra credit, or a
-//! mistake, so we ask. We also ask if we don't know which tasks were due.
+//! mistake, so we ask.
 
 use std::fmt;
 
@@ -24,10 +24,6 @@ pub enum ScalingQuestion {
     NoMaximum,
     /// The tasks are worth nothing, so the points can't be scaled.
     NoPoints,
-    NoAssignment {
-        total: Points,
-        maximum: Points,
-    },
     OtherTotal {
         total: Points,
         maximum: Points,
@@ -45,10 +41,6 @@ impl ScalingQuestion {
             return Some(Self::NoPoints);
         }
 
-        // The teacher's own challenge earns nothing without the assignment, even if the total fits.
-        if !gradebook.has_assignment && (total != maximum || gradebook.unsupplied_count > 0) {
-            return Some(Self::NoAssignment { total, maximum });
-        }
         if total != maximum && gradebook.point_values.is_customized() {
             return Some(Self::OtherTotal { total, maximum });
         }
@@ -57,7 +49,7 @@ impl ScalingQuestion {
 
     /// Whether [`Scaling::ToMaximum`] is a possible answer.
     pub fn allows_scaling(self) -> bool {
-        matches!(self, Self::NoAssignment { .. } | Self::OtherTotal { .. })
+        matches!(self, Self::OtherTotal { .. })
     }
 }
 
@@ -66,11 +58,6 @@ impl fmt::Display for ScalingQuestion {
         match self {
             Self::NoMaximum => f.write_str("The sheet gives no maximum grade for this column."),
             Self::NoPoints => f.write_str("The tasks add up to 0 points."),
-            Self::NoAssignment { total, maximum } => write!(
-                f,
-                "Without your assignment, Kvorum can't tell which tasks were due. Those that were \
-                 handed in add up to {total}, and the column's maximum is {maximum}."
-            ),
             Self::OtherTotal { total, maximum } => {
                 write!(f, "Your points add up to {total}, but the column's maximum is {maximum}.")
             }

@@ -131,10 +131,12 @@ fn source_file(submission: &GradedSubmission) -> &str {
 }
 
 /// Writes the grades as CSV. The `columns` of the teacher's own tables come first.
+///
+/// Pass the `values` only if the submissions were graded against the teacher's assignment.
 pub fn submissions_as_csv(
     graded: &[GradedSubmission],
     columns: &[String],
-    values: &PointValues,
+    values: Option<&PointValues>,
     style: CsvStyle,
 ) -> String {
     let rows: Vec<_> = graded.iter().map(ExportRow::new).collect();
@@ -153,7 +155,7 @@ pub fn submissions_as_csv(
             optional_cell(answer.graded.score().map(|score| score.problems))
         });
     }
-    if shows_points(graded, values) {
+    if let Some(values) = values.filter(|values| shows_points(graded, values)) {
         table.add_column("points", |answer| style.format_number(answer.graded.points(values)));
     }
 
@@ -197,18 +199,18 @@ fn add_row_fields(
     }
 }
 
-/// Writes the grades as a JSON array. Keys that don't apply to a submission are left out.
+/// Like [`submissions_as_csv`], but as a JSON array that leaves out the keys that don't apply.
 pub fn submissions_as_json(
     graded: &[GradedSubmission],
     columns: &[String],
-    values: &PointValues,
+    values: Option<&PointValues>,
 ) -> Value {
-    let shows_points = shows_points(graded, values);
+    let values = values.filter(|values| shows_points(graded, values));
 
     let mut objects = Vec::new();
     for answer in listed_submissions(graded, columns) {
         let mut object = result_as_json(answer.graded);
-        if shows_points {
+        if let Some(values) = values {
             object["points"] = answer.graded.points(values).to_json();
         }
         add_student_details(&mut object, &answer, columns);

@@ -68,8 +68,7 @@ fn moodle_submissions_are_grouped_by_participant_id_rather_than_name() {
     let mut grader =
         SubmissionGrader::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
     let rows = grade(&class, &mut grader);
-    let missing =
-        submissions_as_json(&grader.missing(&rows), &class.columns, &PointValues::default());
+    let missing = submissions_as_json(&grader.missing(&rows), &class.columns, None);
     let ids: Vec<_> = missing.as_array().unwrap().iter().map(|row| &row["id"]).collect();
     assert_eq!(ids, ["102", "103"]);
 }
@@ -274,11 +273,8 @@ fn only_listed_students_without_a_file_are_reported_as_missing() {
         ("Alex Kim_101_assignsubmission_file/a.txt", "LINK_1"),
     ]);
 
-    let rows = submissions_as_json(
-        &grade(&class, &mut SubmissionGrader::default()),
-        &class.columns,
-        &PointValues::default(),
-    );
+    let rows =
+        submissions_as_json(&grade(&class, &mut SubmissionGrader::default()), &class.columns, None);
 
     let fields = |row| ["/email", "/why", "/columns/Identifier"].map(|it| string_at(row, it));
     assert_eq!(

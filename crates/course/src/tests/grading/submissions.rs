@@ -280,7 +280,7 @@ fn the_grades_csv_escapes_text_that_could_be_a_formula() {
     let table = submissions_as_csv(
         &[row(" =1+1"), row("@x"), row("Ada")],
         &["+head".to_string()],
-        &PointValues::default(),
+        None,
         CsvStyle::default(),
     );
 

@@ -216,7 +216,7 @@ fn every_export_gives_partial_credit_for_a_practice_set() {
     let (class, rows) =
         grade_links(&[challenge, link_to(&practice_submission(&set(), "Ada", 6, 2))]);
     let values = PointValues::default();
-    let csv = |rows| submissions_as_csv(rows, &class.columns, &values, CsvStyle::default());
+    let csv = |rows| submissions_as_csv(rows, &class.columns, Some(&values), CsvStyle::default());
 
     // The CSV gains three columns once a practice set is included.
     let (before, after) = (csv(&rows[..1]), csv(&rows));
@@ -226,8 +226,8 @@ fn every_export_gives_partial_credit_for_a_practice_set() {
     assert!(after[2].ends_with(",6,8,0.75"), "{after:?}");
 
     // In the JSON, the challenge only gains its points.
-    let json = submissions_as_json(&rows, &class.columns, &PointValues::default());
-    let mut challenge = submissions_as_json(&rows[..1], &class.columns, &values)[0].clone();
+    let json = submissions_as_json(&rows, &class.columns, Some(&values));
+    let mut challenge = submissions_as_json(&rows[..1], &class.columns, Some(&values))[0].clone();
     challenge["points"] = json!(1);
     assert_eq!(json[0], challenge);
     let fields = ["correct", "problems", "points", "passed", "storms"].map(|key| &json[1][key]);

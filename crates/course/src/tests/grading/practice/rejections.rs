@@ -190,8 +190,7 @@ fn handing_in_another_students_variant_is_flagged_or_marked_as_a_copy() {
         .assert_eq(&rows[0].reason());
     assert_eq!(rows[1].likeness().unwrap(), "the same variant as t.csv:4");
 
-    let json =
-        submissions_as_json(&rows, &class_from_text("t.csv", "").columns, &PointValues::default());
+    let json = submissions_as_json(&rows, &class_from_text("t.csv", "").columns, None);
     assert_eq!([&json[0]["flagged"], &json[0]["mistake"]], [&json!(true), &Value::Null]);
 }
 

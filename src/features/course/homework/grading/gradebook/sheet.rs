@@ -62,6 +62,9 @@ pub(super) fn panel(class: &Class, gradebook: &Gradebook, assignment_title: &str
         Some(Err(message)) => return problem_alert(Some(message)),
         None => return Html::default(),
     };
+    if !gradebook.has_assignment {
+        return problem_alert(Some(&SheetError::NoAssignment.to_string()));
+    }
 
     let column = class.choices.column.as_deref().or_else(|| sheet.default_column(assignment_title));
     let question = column.and_then(|column| sheet.scaling_question(gradebook, column));

@@ -15,6 +15,12 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     html! {
         <div class="group">
             <h3>{ counted(gradebook.students.len() as u64, "student", "students") }</h3>
+            if !gradebook.has_assignment {
+                <p class="quiet">
+                    { "For totals and points, add your assignment below. It says which tasks were \
+                       due." }
+                </p>
+            }
             { for gradebook.warnings().into_iter().map(warning_box) }
             <div
                 class="gradebook-table desk-students"
@@ -50,7 +56,9 @@ fn row(class: &Class, gradebook: &Gradebook, student: &Student) -> Html {
         <tr>
             { name_cell(student) }
             <td data-label="Passed">
-                { format!("{} of {}", student.passed, tasks.len()) }
+                if let Some(passed) = gradebook.passed_count(student) {
+                    { format!("{passed} of {}", tasks.len()) }
+                }
                 if gradebook.shows_points {
                     <small>
                         { format!("Points: {} of {}", student.points, gradebook.max_points) }

@@ -48,9 +48,10 @@ pub(super) fn section(class: &Class) -> Html {
     }
 }
 
-fn download_csv(Class { graded, collected, points, choices, .. }: &Class) {
+fn download_csv(Class { graded, collected, key, points, choices, .. }: &Class) {
     let style = choices.csv_style(collected);
-    let csv = submissions_as_csv(graded, &collected.columns, &points.values(), style);
+    let values = key.has_assignment().then(|| points.values());
+    let csv = submissions_as_csv(graded, &collected.columns, values.as_ref(), style);
     download("kvorum-grades.csv", csv);
 }
 

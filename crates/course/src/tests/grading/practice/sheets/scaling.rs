@@ -59,16 +59,13 @@ fn the_teacher_decides_about_points_that_do_not_add_up_to_the_maximum() {
 }
 
 #[test]
-fn points_are_not_scaled_on_a_guess_about_which_tasks_were_due() {
+fn no_grade_is_entered_on_a_guess_about_which_tasks_were_due() {
     let graded = grade_all(&class_from_text(CANVAS_FILE, &quarter_point_link()));
     let without_assignment = Gradebook::new(&graded, &[], None, &PointValues::default());
 
-    let result = grade(&without_assignment, "100", None);
-
-    assert!(
-        matches!(result, Err(SheetError::UnclearScaling(ScalingQuestion::NoAssignment { .. }))),
-        "{result:?}"
-    );
+    for scaling in [None, Some(Scaling::ToMaximum), Some(Scaling::Unscaled)] {
+        assert_eq!(grade(&without_assignment, "1", scaling), Err(SheetError::NoAssignment));
+    }
 }
 
 #[test]
