@@ -2,6 +2,8 @@
 //! run as real processes.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
+#[cfg(target_os = "linux")]
+mod browser;
 mod crashes;
 mod data_folder;
 #[cfg(target_os = "linux")]

@@ -269,9 +269,8 @@ pub(crate) async fn class(args: &ClassCommand, embedded_app: &[u8]) -> Result<Ex
     let token = host_token(folder.as_ref())?;
 
     data.announce(folder.as_ref());
-    let host_address = addresses::of_host(local_address, token.secret());
+    // We open no browser, because other users could see the host's token in its command line.
     let class = announce_class(local_address, site, token);
-    open_browser(&host_address, options);
 
     kvorum_server::serve(listeners, Audience::Class(class), folder).await?;
     Ok(ExitCode::SUCCESS)
