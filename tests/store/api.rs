@@ -134,6 +134,13 @@ fn load_and_dump_round_trip_on_every_backend() {
         fs::write(folder.join("data.jsonl"), &lines).unwrap();
 
         let mut load = kvorum(folder, &format!("load {address} data.jsonl --token-file token"));
+        if backend != Backend::BuiltIn {
+            // A new etcd counts from 1, so it would lower the tokens of the dump's store.
+            let output = load.output().unwrap();
+            assert!(String::from_utf8_lossy(&output.stderr).contains("Raise its"), "{output:?}");
+            assert_eq!(server.client().fetch_json("GET /keys"), json!({ "keys": [] }));
+            load.arg("--allow-low-revisions");
+        }
         let output = load.output().unwrap();
         assert!(output.status.success(), "{output:?}");
         assert_eq!(server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(), KEYS);

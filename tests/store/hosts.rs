@@ -161,7 +161,8 @@ fn the_guides_three_host_store_stays_linearizable_under_faults() {
     for host in HOSTS {
         processes[host - 1].push(network.start_kvorum(host));
     }
-    assert_eq!(network.run(1, "kvorum load"), "Loaded 1 key.\n");
+    let load = network.command_with_flags(1, "kvorum load https", "--allow-low-revisions").output();
+    assert_eq!(String::from_utf8_lossy(&load.unwrap().stdout), "Loaded 1 key.\n");
 
     // Run the clients until all the faults have been injected.
     let clients = &Clients::default();

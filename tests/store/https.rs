@@ -113,7 +113,8 @@ fn load_and_dump_speak_https_to_every_backend() {
         fs::copy(ca_file, folder.join("ca.pem")).unwrap();
         fs::write(folder.join("data.jsonl"), DUMP).unwrap();
 
-        let load = run(folder, &format!("load {url} data.jsonl --cacert ca.pem"));
+        let load =
+            run(folder, &format!("load {url} data.jsonl --cacert ca.pem --allow-low-revisions"));
         assert!(load.status.success(), "{load:?}");
         let dump = run(folder, &format!("dump {url} --cacert ca.pem"));
         assert_eq!(String::from_utf8_lossy(&dump.stdout), DUMP, "{dump:?}");

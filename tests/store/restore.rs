@@ -127,6 +127,22 @@ fn etcd_never_repeats_a_revision_after_a_restore() {
     }
 }
 
+#[test]
+#[ignore = "needs etcd 3.5"]
+fn a_dump_can_be_loaded_into_etcd_once_its_revision_has_been_raised() {
+    let network = Network::new();
+    let members = start_members(&network);
+    let _gateway = network.start_kvorum(1);
+    let write_dump = r#"echo '{"key":"city","value":"Oslo"}' > data.jsonl"#;
+    assert!(network.shell(1, write_dump).output().unwrap().status.success());
+
+    network.run(1, "snapshot save");
+    let _members = restore_snapshot(&network, members);
+    network.wait_for_kvorum(1);
+
+    assert_eq!(network.run(1, "kvorum load https"), "Loaded 1 key.\n");
+}
+
 /// Restoring resets the term and gives the third member its original ID back.
 #[test]
 fn a_gateway_finds_a_replaced_member_after_a_restore() {

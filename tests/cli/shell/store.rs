@@ -142,6 +142,25 @@ fn each_load_of_a_dump_gives_out_higher_revisions_than_the_last() {
 }
 
 #[test]
+fn load_waits_for_a_lock_that_was_taken_with_a_low_token() {
+    const TAKE_LOCK: &str = "POST /set?key=a-lock&value=Ada&revision=0&ttl=9m";
+    let folder = Folder::with_files(&[("backup", DUMP)]);
+    let (_server, address) = start_store(&folder);
+    let mut client = Client::from_url(&format!("http://{address}"));
+    let load = format!("load {address} backup");
+    client.fetch_ok(TAKE_LOCK, "");
+
+    let (_, error) = folder.stdout_and_stderr(&load, 2);
+    assert_contains_all(&error, &["Nothing was loaded", "a-lock", "--allow-low-revisions"]);
+    assert_eq!(client.fetch_ok("GET /dump", "").lines().count(), 1);
+
+    // The next holder's token is high enough.
+    client.fetch_ok("POST /delete?key=a-lock", "");
+    client.fetch_ok(TAKE_LOCK, "");
+    folder.stdout(&load, 0);
+}
+
+#[test]
 fn load_rejects_a_folder_that_has_a_store_and_a_missing_target() {
     let folder = Folder::with_files(&[("first", DUMP), ("second", &dump_line(1, "a"))]);
     folder.stdout("load store first", 0);

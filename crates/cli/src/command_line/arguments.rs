@@ -186,7 +186,7 @@ Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD envi
         /// dump is read from standard input.
         file: Option<PathBuf>,
         #[command(flatten)]
-        connection: store::ClientArgs,
+        args: store::LoadArgs,
     },
     /// Generate a completion script for your shell
     #[command(after_help = "Examples:
@@ -331,8 +331,8 @@ impl Kvorum {
             Some(Command::Dump { source, connection, output, .. }) => {
                 exit_code(store::dump(&source, &connection, &output))
             }
-            Some(Command::Load { url, file, connection }) => {
-                exit_code(store::load(&url, file.as_deref(), &connection))
+            Some(Command::Load { url, file, args }) => {
+                exit_code(store::load(&url, file.as_deref(), &args))
             }
             Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
             Some(Command::Practice { args, output }) => {

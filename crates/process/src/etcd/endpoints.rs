@@ -104,7 +104,7 @@ impl Endpoints {
         credentials: &Credentials,
         may_write: bool,
     ) -> Result<Arc<Self>> {
-        let urls = parse_endpoints(addresses, credentials.cacert.is_some())?;
+        let urls = parse_endpoints(addresses, credentials)?;
         let api = Api::new(credentials)?;
         let results = join_all(urls.iter().map(|url| poll(&api, url, false))).await;
 

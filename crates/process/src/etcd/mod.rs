@@ -35,3 +35,4 @@ pub use credentials::Credentials;
 pub use endpoints::Endpoints;
 pub use executable::EtcdExecutable;
 pub use frames::{Frame, FrameDecoder, StreamKind};
+pub use urls::is_loopback;

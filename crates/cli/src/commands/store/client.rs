@@ -1,6 +1,5 @@
 //! The HTTP client that `kvorum dump` and `kvorum load` use to talk to a running store.
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -15,6 +14,7 @@ use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kvorum_playground::view::excerpt;
+use kvorum_process::etcd::is_loopback;
 use kvorum_server::Token;
 use kvorum_tls::{Trust, explain_unusable_certificate, find_tls_error, rustls};
 use tokio::time::timeout;
@@ -107,13 +107,13 @@ impl StoreClient {
         self.to_body(path, self.fetch_in_time(method, path, body).await?)
     }
 
-    /// Like [`Self::send`], but also succeeds if this kind of store doesn't have `path`.
-    pub(super) async fn post_if_supported(&self, path: &str) -> Result<()> {
+    /// Like [`Self::send`], but returns false if this kind of store doesn't have `path`.
+    pub(super) async fn post_if_supported(&self, path: &str) -> Result<bool> {
         let response = self.fetch_in_time(Method::POST, path, String::new()).await?;
         if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::NOT_IMPLEMENTED) {
-            return Ok(());
+            return Ok(false);
         }
-        self.to_body(path, response).map(drop)
+        self.to_body(path, response).map(|_| true)
     }
 
     async fn fetch_in_time(
@@ -214,11 +214,6 @@ fn normalize_address(url: &str, has_certificate: bool) -> Option<String> {
         uri.scheme().filter(|scheme| [Scheme::HTTP, Scheme::HTTPS].contains(scheme))?
     };
     Some(format!("{scheme}://{}{}", uri.authority()?, path_prefix(uri.path())))
-}
-
-fn is_loopback(host: &str) -> bool {
-    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    host.eq_ignore_ascii_case("localhost") || ip.is_ok_and(|ip| ip.is_loopback())
 }
 
 /// Returns the path under which a gateway serves the store. A path that ends in a slash is always

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use axum::http::Method;
+use clap::Args;
 use futures_util::{StreamExt, stream};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_process::system::interrupt;
@@ -17,9 +18,9 @@ use kvorum_server::load_into_folder;
 use kvorum_server_protocol::{MAX_STORE_BYTES, MAX_STORE_KEYS};
 use serde_json::json;
 
-use super::ClientArgs;
 use super::client::{StoreClient, block_on};
 use super::lines::{self, Entry, MAX_DUMP_BYTES};
+use super::{ClientArgs, revisions};
 use crate::output::exit::CommandResult;
 use crate::output::{Progress, quoted, say};
 
@@ -30,13 +31,24 @@ const MAX_PROGRESS_UPDATES: usize = 200;
 
 type Entries = BTreeMap<Key, Entry>;
 
+#[derive(Args)]
+pub(crate) struct LoadArgs {
+    #[command(flatten)]
+    connection: ClientArgs,
+    /// Load even if the server's revisions may be lower than those of the dump's store
+    ///
+    /// That's safe as long as no program has kept a revision or a lock's token from that store.
+    #[arg(long)]
+    allow_low_revisions: bool,
+}
+
 /// Loads the dump in `file`, or in standard input if `file` is missing or `-`, into a server or a
 /// new data folder. The whole dump is checked first, so nothing is written if any line is invalid
 /// or the store is too small for it.
-pub(crate) fn load(target: &str, file: Option<&Path>, connection: &ClientArgs) -> CommandResult {
+pub(crate) fn load(target: &str, file: Option<&Path>, args: &LoadArgs) -> CommandResult {
     let folder = Path::new(target);
     let client = if StoreClient::is_address(target) {
-        Some(StoreClient::new(target, connection)?)
+        Some(StoreClient::new(target, &args.connection)?)
     } else {
         ensure!(
             !folder.is_file(),
@@ -62,12 +74,23 @@ pub(crate) fn load(target: &str, file: Option<&Path>, connection: &ClientArgs) -
     };
 
     block_on(async {
-        let stored = entries_of_limited_store(&client).await?;
+        // etcd has a quota instead of our limits.
+        let is_etcd = is_etcd(&client).await?;
+        let stored = if is_etcd { None } else { stored_entries(&client).await };
         if let Some(stored) = &stored {
             check_capacity(stored, &entries).map_err(reject)?;
         }
+
         // The dump may be a backup, whose clients still remember the old store's revisions.
-        client.post_if_supported("/skip-revisions").await?;
+        let has_skipped = client.post_if_supported("/skip-revisions").await?;
+        if !args.allow_low_revisions {
+            if has_skipped {
+                revisions::check_locks(&client, &possible_locks(&client, &entries).await).await?;
+            } else if is_etcd && let Some(key) = entries.keys().next() {
+                revisions::check_etcd(&client, key).await?;
+            }
+        }
+
         set_all(&client, &shrinking_first(&stored.unwrap_or_default(), &entries)).await
     })?;
     say!("Loaded {count}.");
@@ -98,20 +121,27 @@ fn read_dump(file: Option<&Path>) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Returns the store's contents if its capacity is limited, which is true of Kvorum's own cluster.
-/// etcd has a quota instead, and a user's program has no keys that we could list.
-async fn entries_of_limited_store(client: &StoreClient) -> Result<Option<Entries>> {
-    // This request also makes sure that the store is reachable before we send any writes.
+/// This also makes sure that the store is reachable before we send any writes.
+async fn is_etcd(client: &StoreClient) -> Result<bool> {
     let cluster = client.send(Method::GET, "/cluster", String::new()).await?;
     let cluster: serde_json::Value = serde_json::from_slice(&cluster).unwrap_or_default();
     let mut nodes = cluster["nodes"].as_array().into_iter().flatten();
-    if nodes.any(|node| !node["member"].is_null()) {
-        return Ok(None);
-    }
+    Ok(nodes.any(|node| !node["member"].is_null()))
+}
 
+/// Returns the store's contents, or `None` if it's a user's program, whose keys we can't list.
+async fn stored_entries(client: &StoreClient) -> Option<Entries> {
     // If the store is merely unavailable, the first write will say so.
-    let Ok(dump) = client.send(Method::GET, "/dump", String::new()).await else { return Ok(None) };
-    Ok(str::from_utf8(&dump).ok().and_then(|text| lines::parse(text).ok()))
+    let dump = client.send(Method::GET, "/dump", String::new()).await.ok()?;
+    lines::parse(str::from_utf8(&dump).ok()?).ok()
+}
+
+/// Lists the store's keys that have a lifetime and that the dump's `entries` won't replace. It asks
+/// the store again, because a client can take a low token until the moment of the skip.
+async fn possible_locks(client: &StoreClient, entries: &Entries) -> Vec<Key> {
+    let stored = stored_entries(client).await.unwrap_or_default().into_iter();
+    let locks = stored.filter(|(key, entry)| entry.ttl.is_some() && !entries.contains_key(key));
+    locks.map(|(key, _)| key).collect()
 }
 
 /// Checks that a store can hold `entries` in addition to the `stored` ones that they don't replace.

@@ -8,10 +8,11 @@ mod https;
 mod lines;
 mod listen;
 pub(crate) mod load;
+mod revisions;
 mod token;
 
 pub(crate) use address::ListenAddress;
 pub(crate) use client::ClientArgs;
 pub(crate) use dump::{dump, salvage};
 pub(crate) use listen::{ListenArgs, StoreAccess};
-pub(crate) use load::load;
+pub(crate) use load::{LoadArgs, load};
