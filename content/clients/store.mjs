@@ -121,7 +121,7 @@ export class Store {
   }
 
   /**
-   * Returns whether the key still has `revision`, and restarts its lifetime if it has one.
+   * Restarts a key's lifetime. Returns false if it has none, or no longer has `revision`.
    * @param {string} key @param {number} revision
    */
   async renew(key, revision) {

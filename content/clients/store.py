@@ -126,7 +126,7 @@ class Store:
         return bool(self.request("/set", key=key, expected=expected, value=value, **lifetime(ttl)))
 
     def renew(self, key: str, revision: int) -> bool:
-        """Return whether the key still has `revision`, and restart its lifetime if it has one."""
+        """Restart a key's lifetime. Return False if it has none, or no longer has `revision`."""
         return bool(self.request("/renew", key=key, revision=revision))
 
     def delete(self, key: str) -> None:

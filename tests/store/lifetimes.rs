@@ -59,6 +59,30 @@ fn a_server_expires_the_keys_of_one_that_has_stopped() {
     wait_until("the key to expire", || lease_of(&members[0], "lock").is_none());
 }
 
+/// The other server first learns about each key from the request, just as one does whose user
+/// isn't allowed to list etcd's leases.
+#[test]
+fn no_request_sees_an_overdue_key_of_a_server_that_has_stopped() {
+    let members = Member::start_cluster(1, "");
+    let writer = start_server(&members[0], "--write");
+    let other_server = start_server(&members[0], "--write");
+    for key in ["read", "listed", "watched", "lock"] {
+        set(&mut writer.client(), &format!("key={key}&value=Ada&ttl=1s"));
+    }
+    drop(writer);
+
+    thread::sleep(Duration::from_millis(1_100));
+
+    let client = &mut other_server.client();
+    let responses = json!([
+        client.fetch_status("GET /get?key=read"),
+        client.fetch_json("GET /keys?prefix=listed")["keys"],
+        client.fetch_json("GET /watch?key=watched&revision=1")["value"],
+        client.fetch_status("POST /set?key=lock&value=Bob&revision=0&ttl=9s"),
+    ]);
+    assert_eq!(responses, json!([404, [], null, 200]));
+}
+
 #[test]
 fn a_server_does_not_expire_a_key_that_is_renewed_through_another() {
     let server = Server::with_backend(Backend::RunningEtcd, 1);

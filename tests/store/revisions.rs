@@ -277,7 +277,8 @@ fn a_key_expires_unless_it_is_made_permanent(server: &Server) {
 
     // A permanent key has no lifetime to restart.
     let renew = format!("POST /renew?key=e/permanent&revision={permanent}");
-    assert_eq!(exchange(client, &renew, 200, SUCCESS), permanent);
+    let body = "not changed: e/permanent is permanent, so it has no lifetime to renew";
+    assert_eq!(exchange(client, &renew, 409, body), permanent);
 }
 
 fn a_renewal_keeps_the_revision_and_affects_only_its_key(server: &Server) {

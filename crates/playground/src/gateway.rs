@@ -116,6 +116,7 @@ impl Gateway {
         playground: &mut Playground,
     ) -> Result<(), CurlAnswer> {
         check_capacity(playground.cluster(), &submission.operation)?;
+        revisions::check_renewal(playground.cluster(), &submission.operation)?;
         if let Operation::Change(Change::Remove(node)) = submission.operation {
             forecast::check_removal(playground.cluster(), node)?;
         }

@@ -92,8 +92,11 @@ async fn serve_live_run(
 
     let host_token = class.as_ref().map(|(_, token)| token.clone());
     let is_store = data.is_some() || listeners.store.is_some();
-    let live_run =
-        if is_store { Handle::spawn_store(class, data)? } else { Handle::spawn_temporary(class, lab)? };
+    let live_run = if is_store {
+        Handle::spawn_store(class, data)?
+    } else {
+        Handle::spawn_temporary(class, lab)?
+    };
 
     let real_clients = RealClients::default();
     let api_routes = api::routes(live_run.clone(), real_clients.clone());

@@ -1,10 +1,10 @@
 //! Prepares a cluster for the API's revisions, lifetimes, and watches.
 
 use kvorum_determinism::time::Duration;
-use kvorum_raft::store::{Key, TtlClock};
-use kvorum_script::CurlAnswer;
+use kvorum_raft::store::{Command, Key, TtlClock};
 use kvorum_script::recording::TimedAction;
-use kvorum_sim::cluster::{ActionError, Operation};
+use kvorum_script::{CurlAnswer, served_store};
+use kvorum_sim::cluster::{ActionError, Cluster, Operation};
 
 use crate::history::Base;
 use crate::{Input, Playground, Ticket};
@@ -36,6 +36,20 @@ pub fn enable_revisions(playground: &mut Playground) {
         via: None,
         client: None,
     });
+}
+
+/// Rejects the renewal of a permanent key, which the store itself would report as a success.
+///
+/// We can check in advance, because a key can't get a lifetime without getting a new revision.
+pub(super) fn check_renewal(cluster: &Cluster, operation: &Operation) -> Result<(), CurlAnswer> {
+    if let Some((key, revision)) = operation.command().and_then(Command::renewal)
+        && let Some(stored) = served_store(cluster).and_then(|(_, store)| store.stored(key))
+        && stored.revision == revision
+        && stored.ttl().is_none()
+    {
+        return Err(CurlAnswer::cannot_renew_permanent(key, revision));
+    }
+    Ok(())
 }
 
 /// Whether a run's base or any of these actions has a key that expires in real time.

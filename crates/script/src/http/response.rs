@@ -1,7 +1,7 @@
 //! Builds the API's responses. Every kind of cluster reports its results through these functions,
 //! so they all respond alike.
 
-use kvorum_raft::store::{Outcome, Revision};
+use kvorum_raft::store::{Key, Outcome, Revision};
 use kvorum_raft::{Change, NodeId, Refusal};
 use kvorum_sim::cluster::{Action, ActionError, Answer, Operation};
 use serde::{Deserialize, Serialize};
@@ -125,6 +125,13 @@ impl CurlAnswer {
         Self::new(501, problem.to_string())
     }
 
+    /// The response to `/renew` for a key that has the right revision, but never expires.
+    pub fn cannot_renew_permanent(key: &Key, revision: Revision) -> Self {
+        let body =
+            format!("not changed: {} is permanent, so it has no lifetime to renew", key.shown());
+        Self::new(409, body).with_revision(Some(revision))
+    }
+
     /// The response to `/cluster`.
     pub fn cluster(status: &ClusterStatus<'_>) -> Self {
         Self::ok(to_json(status))
@@ -191,7 +198,7 @@ pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_raft::store::{Command, Key, Value};
+    use kvorum_raft::store::{Command, Value};
 
     use super::*;
 

@@ -26,7 +26,6 @@ use std::time::{Duration, Instant};
 use crate::simulation::modules::FollowedLab;
 use anyhow::{Context, Result};
 use classroom::Classroom;
-use temporary::TemporaryRun;
 use handle::{JoinOnDrop, Message};
 use kvorum_raft::Index;
 use kvorum_script::CurlAnswer;
@@ -34,6 +33,7 @@ use kvorum_server_protocol::{FromPage, LiveRequest, StoreLocation};
 use kvorum_sim::program::ENGINE_STACK_BYTES;
 use monitor::Monitor;
 use store::StoreRun;
+use temporary::TemporaryRun;
 use tokio::sync::{oneshot, watch};
 
 use crate::api::Reply;
@@ -105,7 +105,9 @@ impl Handle {
         class: Option<(Class, Token)>,
         lab: Option<ServedLab>,
     ) -> Result<Self> {
-        Self::spawn(class, None, |classroom| TemporaryRun::new(classroom, lab.map(FollowedLab::new)))
+        Self::spawn(class, None, |classroom| {
+            TemporaryRun::new(classroom, lab.map(FollowedLab::new))
+        })
     }
 
     /// Starts the live run in store mode, resuming the cluster in the data folder if there is one.

@@ -26,7 +26,7 @@ async fn every_response_about_one_key_has_its_revision_in_a_header() {
         ("POST /set?key=a&value=1", (200, Some(2))),
         ("GET /get?key=a", (200, Some(2))),
         ("POST /set?key=a&value=2&revision=0", (409, Some(2))),
-        ("POST /renew?key=a&revision=2", (200, Some(2))),
+        ("POST /renew?key=a&revision=2", (409, Some(2))),
         ("GET /watch?key=a&revision=0", (200, Some(2))),
         ("POST /delete?key=a", (200, Some(0))),
         ("GET /keys", (200, None)),

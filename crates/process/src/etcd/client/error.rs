@@ -1,5 +1,6 @@
 //! The ways a request to etcd can fail, each with its message and HTTP status.
 
+use kvorum_raft::store::{Key, Revision};
 use kvorum_script::CurlAnswer;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,6 +44,8 @@ pub(in crate::etcd) enum ClientError {
          nothing was changed"
     )]
     TooManyOperations,
+    #[error("the key is permanent, so it has no lifetime to renew")]
+    Permanent(Key, Revision),
     #[error("this member is a learner, so it serves only stale reads")]
     Learner,
     #[error("{0}")]
@@ -64,6 +67,9 @@ impl ClientError {
 impl From<ClientError> for CurlAnswer {
     fn from(error: ClientError) -> Self {
         let status = match error {
+            ClientError::Permanent(key, revision) => {
+                return Self::cannot_renew_permanent(&key, revision);
+            }
             ClientError::Denied(_) => 403,
             ClientError::TooLarge | ClientError::TooManyOperations => 413,
             ClientError::Unreadable(_) => 422,

@@ -22,9 +22,10 @@
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
+use futures_util::{StreamExt, stream};
 use kvorum_trace::format::System;
 use serde_json::{Value, json};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::failover::{Access, Target};
 use super::leases::lease_body;
@@ -51,7 +52,7 @@ impl Client {
     async fn search_for_leases(&self) {
         loop {
             // Recent versions of etcd deny this unless the user may read every key that has a lease.
-            // Such a server relies on `notice_leases_in`.
+            // Such a server learns about a lease when it reads the key.
             let list = self.read("lease/leases", &json!({})).await.unwrap_or_default();
 
             let mut interval = MIN_SEARCH_INTERVAL;
@@ -65,16 +66,54 @@ impl Client {
 
     /// Takes care of the keys in etcd's response to a read or a transaction.
     pub(super) fn notice_leases_in(&self, response: &Value) {
+        for lease in self.leases_in(response) {
+            self.notice_lease(lease.id());
+        }
+    }
+
+    /// The leases that this server should end among the keys that etcd has read for `response`.
+    pub(super) fn leases_in(&self, response: &Value) -> Vec<OwnLease> {
         // A read-only server expires nothing.
         if self.journal.system() == System::Endpoints {
-            return;
+            return Vec::new();
         }
 
         let nested = array_field(response, "responses").map(|result| &result["response_range"]);
         let pairs = nested.chain([response]).flat_map(|range| array_field(range, "kvs")).map(Pair);
-        for id in pairs.filter_map(Pair::lease) {
-            self.notice_lease(id);
+        pairs.filter_map(Pair::own_lease).collect()
+    }
+
+    /// Like [`Self::send`], but if etcd reads a key that should have expired, this deletes the key
+    /// and sends the request again. So a transaction may read keys only in its `failure` branch.
+    pub(super) async fn send_after_expiries(
+        &self,
+        target: &Target,
+        access: Access,
+        path: &str,
+        body: &Value,
+    ) -> Result<Value, ClientError> {
+        let response = self.send(target, access, path, body).await?;
+
+        // An expiry needs a majority, which a stale read mustn't wait for.
+        if access != Access::LocalRead && self.expire_overdue(self.leases_in(&response)).await {
+            return self.send(target, access, path, body).await;
         }
+        Ok(response)
+    }
+
+    /// Checks those of the `leases` whose check is due, and returns whether any lease has ended.
+    /// A key may outlast its lifetime, so a check that fails or takes long doesn't fail the request.
+    pub(super) async fn expire_overdue(&self, leases: Vec<OwnLease>) -> bool {
+        let due = Vec::from_iter(leases.iter().copied().filter(|it| self.schedule.is_due(*it)));
+        if !due.is_empty() {
+            // A lease is due again right after it has been claimed.
+            let check = |lease| async move {
+                while self.schedule.is_due(lease) && self.check_lease(lease).await.is_ok() {}
+            };
+            let checks = stream::iter(due).for_each_concurrent(MAX_CONCURRENT_CHECKS, check);
+            let _ = timeout(self.timeout / 2, Box::pin(checks)).await;
+        }
+        leases.into_iter().any(|lease| !self.schedule.contains(lease))
     }
 
     fn notice_lease(&self, id: i64) {

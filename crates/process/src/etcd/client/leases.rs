@@ -69,9 +69,7 @@ impl Client {
         old_pairs: impl Iterator<Item = Pair<'a>>,
         target: &Target,
     ) {
-        let leases =
-            old_pairs.filter_map(|pair| OwnLease::recognize(&pair.key_text().ok()?, pair.lease()?));
-        self.revoke_in_background(leases, target);
+        self.revoke_in_background(old_pairs.filter_map(Pair::own_lease), target);
     }
 
     /// Revokes leases that have no key. A failure is harmless, because they expire anyway.
@@ -121,14 +119,13 @@ impl Client {
         let read = || self.send(target, Access::Read, "kv/range", &range);
         let is_unchanged = |pair: Pair<'_>| pair.exists() && pair.revision() == revision;
         let condition = Condition { key: key.clone(), expected: Expected::Revision(revision) };
-        let renewed = Response::new(TraceAnswer::Written, revision);
 
         let before = read().await?;
         let pair = Pair::in_range(&before);
         if !is_unchanged(pair) {
             return Ok(unmet_response(condition, pair));
         }
-        let Some(id) = pair.lease() else { return Ok(renewed) };
+        let id = pair.lease().ok_or_else(|| ClientError::Permanent(key.clone(), revision))?;
 
         let is_alive = self.keep_alive(id, target).await?;
         let own_lease = OwnLease::recognize(key.as_str(), id);
@@ -154,7 +151,7 @@ impl Client {
         if let Some(lease) = own_lease {
             self.schedule.check_after(lease, Duration::from_secs(lease.seconds()));
         }
-        Ok(renewed)
+        Ok(Response::new(TraceAnswer::Written, revision))
     }
 
     /// The full lifetime of a key that has `lease`, for a dump. If another program has given it more

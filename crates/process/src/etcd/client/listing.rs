@@ -10,6 +10,7 @@ use kvorum_raft::store::Revision;
 use kvorum_script::{CurlAnswer, ListedEntry, Listing};
 use serde_json::{Value, json};
 
+use super::own_lease::OwnLease;
 use super::pair::{Pair, range_under, start_of, store_revision};
 use super::{Client, ClientError};
 use crate::etcd::api::{array_field, to_base64};
@@ -29,14 +30,25 @@ impl Client {
     pub(in crate::etcd) async fn list(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
         let _guard = self.compaction_lock.read().await;
         match self.list_once(listing).await {
+            Ok((response, leases)) => {
+                if !self.expire_overdue(leases).await {
+                    return Ok(response);
+                }
+            }
             // Someone else compacted our revision. That's rare, so one retry is enough.
-            Err(ClientError::MissingRevision) => self.list_once(listing).await,
-            result => result,
+            Err(ClientError::MissingRevision) => {}
+            Err(error) => return Err(error),
         }
+        Ok(self.list_once(listing).await?.0)
     }
 
-    async fn list_once(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
-        let mut reader = RevisionReader { client: self, revision: 0, bytes_read: 0 };
+    /// Returns the response, and the leases of the keys that were read for it.
+    async fn list_once(
+        &self,
+        listing: &Listing,
+    ) -> Result<(CurlAnswer, Vec<OwnLease>), ClientError> {
+        let mut reader =
+            RevisionReader { client: self, revision: 0, bytes_read: 0, leases: Vec::new() };
         let entries = match listing {
             Listing::Keys { prefix, after, offset, limit, with_values } => {
                 // etcd can't skip keys, so fetch those too. An extra key reveals another page.
@@ -55,7 +67,8 @@ impl Client {
                 entries
             }
         };
-        Ok(listing.of(Revision(reader.revision), entries.iter().map(Entry::as_listed)))
+        let response = listing.of(Revision(reader.revision), entries.iter().map(Entry::as_listed));
+        Ok((response, reader.leases))
     }
 
     async fn fill_in_lifetimes(&self, entries: &mut [Entry]) -> Result<(), ClientError> {
@@ -91,6 +104,7 @@ struct RevisionReader<'a> {
     /// The revision of the first page. Until then it is 0, which asks for the latest.
     revision: u64,
     bytes_read: usize,
+    leases: Vec<OwnLease>,
 }
 
 impl RevisionReader<'_> {
@@ -152,6 +166,7 @@ impl RevisionReader<'_> {
         range["serializable"] = (!is_first).into();
 
         let page = self.client.read("kv/range", &range).await?;
+        self.leases.extend(self.client.leases_in(&page));
         if is_first {
             self.revision = store_revision(&page).0;
         }

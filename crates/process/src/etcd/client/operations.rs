@@ -35,7 +35,8 @@ impl Client {
             Operation::Read { key, consistency } => {
                 let mut range = range_of(key);
                 range["serializable"] = (*consistency == Consistency::Stale).into();
-                let response = self.send(target, Access::of(operation), "kv/range", &range).await;
+                let access = Access::of(operation);
+                let response = self.send_after_expiries(target, access, "kv/range", &range).await;
                 response.and_then(|response| read_response(&response))
             }
             Operation::Watch { key, seen, wait } => {
@@ -76,7 +77,8 @@ impl Client {
                     // If the comparison fails, read the current value so that we can report it.
                     "failure": [{ "requestRange": range_of(key) }],
                 });
-                let response = self.send(target, Access::Write, "kv/txn", &body).await?;
+                let response =
+                    self.send_after_expiries(target, Access::Write, "kv/txn", &body).await?;
                 self.revoke_replaced_leases(old_pairs(&response), target);
                 Ok(cas_response(&response))
             }

@@ -5,6 +5,7 @@ use kvorum_raft::store::{self, Expected, Key, Revision};
 use serde_json::{Value, json};
 
 use super::ClientError;
+use super::own_lease::OwnLease;
 use crate::etcd::api::{bytes_field, to_base64, u64_field};
 
 /// One key's state, as of one response.
@@ -26,6 +27,12 @@ impl<'a> Pair<'a> {
     /// `keys_only` doesn't have this.
     pub(super) fn lease(self) -> Option<i64> {
         self.0["lease"].as_str()?.parse().ok().filter(|id| *id != 0)
+    }
+
+    /// The key's lease, if a Kvorum server has granted it.
+    pub(super) fn own_lease(self) -> Option<OwnLease> {
+        let id = self.lease()?;
+        OwnLease::recognize(&self.key_text().ok()?, id)
     }
 
     pub(super) fn exists(self) -> bool {

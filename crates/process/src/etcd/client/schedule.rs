@@ -42,6 +42,10 @@ impl Schedule {
         lock(&self.checks).by_lease.contains_key(&lease)
     }
 
+    pub(super) fn is_due(&self, lease: OwnLease) -> bool {
+        lock(&self.checks).by_lease.get(&lease).is_some_and(|time| *time <= Instant::now())
+    }
+
     pub(super) fn forget(&self, lease: OwnLease) {
         let mut checks = lock(&self.checks);
         if let Some(time) = checks.by_lease.remove(&lease) {

@@ -29,10 +29,10 @@ impl Client {
         // response, and the user may not be allowed to read them. Otherwise, those leases expire.
         let wants_old_pairs = txn.changes().len() <= VALUES_PER_PAGE;
         let body = request(txn, &leases, wants_old_pairs);
-        let mut response = self.send(target, Access::Write, "kv/txn", &body).await;
+        let mut response = self.send_after_expiries(target, Access::Write, "kv/txn", &body).await;
         if wants_old_pairs && matches!(response, Err(ClientError::Denied(_))) {
             let body = request(txn, &leases, false);
-            response = self.send(target, Access::Write, "kv/txn", &body).await;
+            response = self.send_after_expiries(target, Access::Write, "kv/txn", &body).await;
         }
 
         // If the write may have happened, revoking a lease could delete its key.

@@ -136,7 +136,9 @@ impl Client {
         via: Option<NodeId>,
     ) -> Result<(Arc<Value>, Target), ClientError> {
         let attempt = |target| async move {
-            Ok((Arc::new(self.send(&target, Access::Read, "kv/range", range).await?), target))
+            let response =
+                self.send_after_expiries(&target, Access::Read, "kv/range", range).await?;
+            Ok((Arc::new(response), target))
         };
         let read = || async {
             let _turn = self.watcher_turn().await?;

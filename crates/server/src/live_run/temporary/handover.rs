@@ -24,7 +24,7 @@ use kvorum_server_protocol::{
 use super::early_writes::MAX_KEYS;
 use super::time::AWAKE_WITHOUT_HOST;
 use super::watching::Mirror;
-use super::{TemporaryRun, Host, Runner};
+use super::{Host, Runner, TemporaryRun};
 use crate::live_run::handle::send_to_page;
 use crate::live_run::{PageId, TOO_LARGE, ToPage};
 use crate::logging::log;

@@ -12,7 +12,7 @@ use kvorum_sim::cluster::Operation;
 use tokio::sync::mpsc::error::TrySendError;
 
 use super::early_writes::EarlyWrites;
-use super::{TemporaryRun, Runner};
+use super::{Runner, TemporaryRun};
 use crate::live_run::{PageId, Requester, reply, reply_unavailable};
 use crate::simulation::modules::{can_replay, parked_reason};
 use crate::simulation::restore::ReplayError;

@@ -6,7 +6,7 @@
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::Input;
 
-use super::{TemporaryRun, Runner};
+use super::{Runner, TemporaryRun};
 use crate::class::Class;
 use crate::simulation::resume_if_paused;
 

@@ -12,7 +12,7 @@ use kvorum_script::{Route, Watch};
 use kvorum_server_protocol::{LiveRequest, Position, continues};
 use tokio::sync::oneshot;
 
-use super::{TemporaryRun, Runner};
+use super::{Runner, TemporaryRun};
 use crate::live_run::{Requester, reply};
 use crate::simulation::modules::runs_programs;
 use crate::simulation::{AWAKE_AFTER_REQUEST, DEFAULT_NODE_COUNT, DEFAULT_SEED};
