@@ -46,6 +46,12 @@ pub(crate) trait Store: Clone + Send + Sync + 'static {
         async { None }
     }
 
+    /// A number that changes whenever every key gets its full lifetime again, as it does under a new
+    /// leader. It stays the same if the server doesn't time the keys.
+    fn lifetime_restarts(&self) -> u64 {
+        0
+    }
+
     /// Like [`Self::respond`], but sends the request from a client that was reserved.
     fn respond_as(&self, _client: ClientId, route: Route) -> impl Future<Output = Reply> + Send {
         self.respond(route)

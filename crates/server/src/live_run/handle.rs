@@ -79,6 +79,8 @@ pub(crate) struct Handle {
     /// Where the store keeps its data, or `None` for a temporary store.
     pub(crate) location: Option<StoreLocation>,
     pub(super) page_counter: Arc<AtomicU64>,
+    /// See [`Store::lifetime_restarts`].
+    pub(super) lifetime_restarts: Arc<AtomicU64>,
 }
 
 /// Waits for a thread to exit when dropped.
@@ -102,6 +104,10 @@ impl Store for Handle {
         let (sender, receiver) = oneshot::channel();
         self.send(Message::ReserveClient(client, sender));
         timeout(LIMITS.request_timeout, receiver).await.ok()?.ok()?
+    }
+
+    fn lifetime_restarts(&self) -> u64 {
+        self.lifetime_restarts.load(Ordering::Relaxed)
     }
 
     async fn respond_as(&self, client: ClientId, route: Route) -> Reply {

@@ -19,6 +19,7 @@ mod temporary;
 
 use std::iter;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -132,21 +133,30 @@ impl Handle {
         let classroom = class.map(|(class, token)| Classroom::new(class, token, broadcast_sender));
 
         let (sender, receiver) = channel();
+        let lifetime_restarts = Arc::<AtomicU64>::default();
+        let restarts = Arc::clone(&lifetime_restarts);
         let thread = thread::Builder::new()
             .stack_size(ENGINE_STACK_BYTES)
             .name("live run".to_string())
-            .spawn(move || run_event_loop(&mut create_run(classroom), &receiver))
+            .spawn(move || run_event_loop(&mut create_run(classroom), &receiver, &restarts))
             .context("Couldn't start the thread that runs the cluster.")?;
 
         // We only need to wait for the thread on exit if it may still have data to write.
         let writes_to_disk = matches!(location, Some(StoreLocation::Folder(_)));
         let _thread = writes_to_disk.then(|| Arc::new(JoinOnDrop(Some(thread))));
-        Ok(Self { sender, _thread, broadcast, location, page_counter: Arc::default() })
+        Ok(Self {
+            sender,
+            _thread,
+            broadcast,
+            location,
+            page_counter: Arc::default(),
+            lifetime_restarts,
+        })
     }
 }
 
 /// Handles messages in batches and ticks at regular intervals, until every [`Handle`] is dropped.
-fn run_event_loop(run: &mut impl LiveRun, messages: &Receiver<Message>) {
+fn run_event_loop(run: &mut impl LiveRun, messages: &Receiver<Message>, restarts: &AtomicU64) {
     let mut last_tick = Instant::now();
     loop {
         let timeout = if run.monitor().has_due_expiry() {
@@ -173,6 +183,7 @@ fn run_event_loop(run: &mut impl LiveRun, messages: &Receiver<Message>) {
             last_tick += elapsed;
             run.monitor().tick(elapsed);
             run.tick(elapsed);
+            restarts.store(run.monitor().lifetime_restarts(), Ordering::Relaxed);
         }
     }
 }

@@ -86,6 +86,12 @@ impl Holds {
         }
     }
 
+    pub(super) fn restart_lifetimes(&mut self, now: Instant) {
+        for hold in self.0.iter_mut().filter(|hold| hold.lost_at.is_none()) {
+            hold.renewed_at = now;
+        }
+    }
+
     pub(super) fn drop_long_lost(&mut self, now: Instant) {
         self.0.retain(|hold| hold.lost_at.is_none_or(|lost_at| now - lost_at < LOST_HOLD_TIMEOUT));
     }

@@ -118,6 +118,7 @@ impl RealClients {
         loop {
             let now = Instant::now();
             self.roster().drop_idle(now);
+            self.roster().follow_lifetime_restarts(store.lifetime_restarts(), now);
             let held_keys = self.roster().keys_to_watch(now);
             watches.update(held_keys, self, &store);
 

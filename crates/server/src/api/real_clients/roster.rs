@@ -28,6 +28,8 @@ pub(super) struct Roster {
     members: Vec<Member>,
     /// The number of the latest request, from any program.
     last_request: u64,
+    /// The last value of [`Store::lifetime_restarts`](crate::api::Store::lifetime_restarts).
+    lifetime_restarts: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -226,6 +228,13 @@ impl Roster {
     pub(super) fn mark_lost(&mut self, key: &Key, revision: Revision, now: Instant) {
         for member in &mut self.members {
             member.holds.mark_lost(key, |held| held == revision, now);
+        }
+    }
+
+    /// Counts the holds' ages from now if the store has restarted their lifetimes since the last call.
+    pub(super) fn follow_lifetime_restarts(&mut self, restarts: u64, now: Instant) {
+        if std::mem::replace(&mut self.lifetime_restarts, restarts) != restarts {
+            self.members.iter_mut().for_each(|member| member.holds.restart_lifetimes(now));
         }
     }
 

@@ -101,6 +101,18 @@ fn a_hold_ages_until_it_is_renewed() {
 }
 
 #[test]
+fn a_hold_starts_over_once_under_a_new_leader() {
+    let mut scene = Scene::with_holder();
+    scene.wait(3);
+
+    scene.roster.follow_lifetime_restarts(1, scene.now);
+    scene.wait(1);
+    scene.roster.follow_lifetime_restarts(1, scene.now);
+
+    assert_eq!(scene.card("Ada").holds[0].age_ms, 1_000);
+}
+
+#[test]
 fn a_renewal_shows_a_hold_from_before_the_server_started() {
     let mut scene = Scene::new();
 

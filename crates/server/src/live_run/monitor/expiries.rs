@@ -26,6 +26,8 @@ pub(super) struct Expiries {
     term: Option<Term>,
     has_leader: bool,
     attempt: Option<Attempt>,
+    /// How often every key has been given its full lifetime again.
+    pub(super) restart_count: u64,
 }
 
 /// An expiry that isn't known to have been executed.
@@ -37,7 +39,14 @@ enum Attempt {
 impl Default for Expiries {
     fn default() -> Self {
         let timer = ExpiryTimer::new(TtlClock::Real);
-        Self { timer, uptime: RealTime::ZERO, term: None, has_leader: false, attempt: None }
+        Self {
+            timer,
+            uptime: RealTime::ZERO,
+            term: None,
+            has_leader: false,
+            attempt: None,
+            restart_count: 0,
+        }
     }
 }
 
@@ -46,6 +55,7 @@ impl Expiries {
     pub(super) fn start_over(&mut self) {
         self.timer = ExpiryTimer::new(TtlClock::Real);
         self.attempt = None;
+        self.restart_count += 1;
     }
 
     /// Clients can't renew their keys during an election, so a new leader starts over.

@@ -94,6 +94,11 @@ impl Monitor {
         self.watchers.end_waits();
     }
 
+    /// How often every key has been given its full lifetime again.
+    pub(super) fn lifetime_restarts(&self) -> u64 {
+        self.expiries.restart_count
+    }
+
     /// Whether [`Self::take_due_expiry`] has work to do right now.
     pub(super) fn has_due_expiry(&mut self) -> bool {
         self.expiries.is_ready()
