@@ -199,6 +199,18 @@ fn a_login_that_cannot_work_is_reported_at_startup() {
 }
 
 #[test]
+fn a_login_is_not_lent_to_the_apps_address_even_without_a_token() {
+    let folder = Folder::new();
+    let members = Member::start_cluster(1, "--bcrypt-cost 4");
+    enable_authentication(members[0].address, &[]);
+    let login = format!("--user root --password-file {}", folder.path("password").display());
+
+    let server = Server::without_token(&format!("etcd --endpoints {} {login}", members[0].address));
+
+    assert_eq!(Client::new(server.app_address).fetch_status("GET /dump"), 401);
+}
+
+#[test]
 fn a_password_on_the_command_line_is_rejected_without_being_printed() {
     let arguments = format!("etcd --endpoints {} --user app:hunter2", free_address());
 

@@ -33,6 +33,17 @@ fn json_fields(arguments: &[&str], pointers: &[&str]) -> Value {
     rows.iter().map(|row| pointers.iter().map(|it| field(row, it)).collect::<Value>()).collect()
 }
 
+/// Like [`json_fields`], but ends each student's row with the number of tasks that they've passed.
+fn fields_and_passes(arguments: &[&str], pointers: &[&str]) -> Value {
+    let mut rows = json_fields(arguments, &[pointers, &["/tasks"]].concat());
+    for row in rows.as_array_mut().expect("rows") {
+        let tasks = &mut row[pointers.len()];
+        let marks = tasks.as_object().expect("tasks").values().filter_map(Value::as_str);
+        *tasks = marks.filter(|mark| mark.starts_with("passed")).count().into();
+    }
+    rows
+}
+
 /// Removes the byte order mark from a CSV file, because it would be invisible in a snapshot.
 fn without_bom(csv: &str) -> &str {
     csv.trim_start_matches('\u{feff}')
@@ -79,13 +90,17 @@ fn the_student_table_points_out_late_copied_and_unreadable_canvas_files() {
     let (_, table, _) = grade(&["canvas-flat.zip", "--students"]);
 
     expect![[r#"
-        student    id  passed  hints  not counted  late
-        lindbo     12  1 of 1  0                   yes
+        student    id  hints  not counted  late
+        lindbo     12  0                   yes
+            passed: quiet-election
             quiet-election: the same run as canvas-flat.zip/okaforada_11_901_answer.txt
-        okaforada  11  1 of 1  0
-        ruizcam    13  0 of 1  0      1
+        okaforada  11  0
+            passed: quiet-election
+        ruizcam    13  0      1
             can't be read: canvas-flat.zip/ruizcam_13_903_screen.png: this file isn't text, so ask for the
             link
+
+        For totals and points, add --assignment, which says which tasks were due.
     "#]].assert_eq(&table);
 }
 
@@ -204,9 +219,9 @@ fn an_unreadable_submission_is_reported_in_every_output_format() {
     let (_, csv, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
     expect![[r#"
         name,passed,minutes,hints,A quiet election,unreadable
-        Cy Cutoff,0,,0,,damaged-link.csv:3: this link is damaged: some of it is missing or was changed
-        Nils Absent,0,,0,,
-        Zoë Müller,1,1,0,passed,
+        Cy Cutoff,,,0,,damaged-link.csv:3: this link is damaged: some of it is missing or was changed
+        Nils Absent,,,0,,
+        Zoë Müller,,1,0,passed,
     "#]].assert_eq(without_bom(&csv));
     expect![[r#"
         1 submission from 1 student couldn't be read and earned no points.
@@ -215,11 +230,14 @@ fn an_unreadable_submission_is_reported_in_every_output_format() {
 
     let (_, table, _) = grade(&["damaged-link.csv", "--students"]);
     expect![[r#"
-        student      passed  hints  minutes  not counted
-        Cy Cutoff    0 of 1  0               1
+        student      hints  minutes  not counted
+        Cy Cutoff    0               1
             can't be read: damaged-link.csv:3: this link is damaged: some of it is missing or was changed
-        Nils Absent  0 of 1  0
-        Zoë Müller   1 of 1  0      1
+        Nils Absent  0
+        Zoë Müller   0      1
+            passed: quiet-election
+
+        For totals and points, add --assignment, which says which tasks were due.
     "#]].assert_eq(&table);
 
     // The first student's link is damaged, whereas the second student submitted nothing.
@@ -241,12 +259,7 @@ fn each_student_of_an_untidy_download_has_one_row() {
         (&["last-name-first.csv"], json!([["Ming Wang", "0043", 1], zoe("0042", 1)])),
     ] {
         let arguments = [files, &["--students"]].concat();
-        let mut rows = json_fields(&arguments, &["/name", "/id", "/tasks"]);
-        for row in rows.as_array_mut().expect("rows") {
-            let marks = row[2].as_object().expect("tasks").values().filter_map(Value::as_str);
-            row[2] = marks.filter(|mark| mark.starts_with("passed")).count().into();
-        }
-        assert_eq!(rows, expected, "{files:?}");
+        assert_eq!(fields_and_passes(&arguments, &["/name", "/id"]), expected, "{files:?}");
     }
 }
 
@@ -268,7 +281,7 @@ fn the_hyperlinks_behind_the_cells_of_a_spreadsheet_are_read() {
 fn ids_in_a_spreadsheet_keep_their_leading_zeros_and_match_the_roster() {
     let arguments = ["--students", "ids/id-with-zeros.xlsx", "ids/roster.csv"];
 
-    let students = json_fields(&arguments, &["/id", "/passed"]);
+    let students = fields_and_passes(&arguments, &["/id"]);
     let (_, _, warnings) = grade(&arguments);
 
     assert_eq!(students, json!([["0044", 1], ["0045", 0], ["0042", 1], ["0043", 1]]));

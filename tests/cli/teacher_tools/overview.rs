@@ -96,7 +96,11 @@ fn sample_class() -> Vec<GradedSubmission> {
 
 #[test]
 fn each_student_has_one_row_with_their_best_result_for_each_task() {
-    let gradebook = gradebook_of(&sample_class(), None);
+    let ids = [QUIET_ELECTION, TWO_BELIEVE, "old-news"];
+    let parts = ids.map(|id| Part::Known(Slug::new(id).unwrap())).into();
+    let assignment = Assignment { parts, ..Assignment::default() };
+
+    let gradebook = gradebook_of(&sample_class(), Some(&assignment));
 
     let damaged = "class.csv:5: this link is damaged: some of it is missing or was changed";
     assert_eq!(
@@ -246,7 +250,7 @@ fn the_gradebook_is_limited_to_60_tasks_and_tolerates_huge_numbers() {
 
     assert_eq!((gradebook.students.len(), gradebook.tasks.len()), (2_000, 60));
     assert_eq!(gradebook.hard_tasks, [], "ungraded submissions have no mistakes");
-    assert!(gradebook.warnings()[0].starts_with("Only the first 60 tasks count."));
+    assert!(gradebook.warnings()[0].starts_with("Only the first 60 tasks are shown."));
 }
 
 #[test]

@@ -54,6 +54,9 @@ fn common_misconceptions(gradebook: &Gradebook) -> String {
 pub(super) fn students_with_notes(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
     for (line, student) in lines.iter_mut().skip(1).zip(&gradebook.students) {
+        if !gradebook.has_assignment {
+            line.extend(passed_tasks_note(gradebook, student));
+        }
         line.extend(student.copy_notes.iter().map(|note| wrap_note(note)));
         line.extend(
             student.unreadable.iter().map(|note| wrap_note(&format!("can't be read: {note}"))),
@@ -62,6 +65,14 @@ pub(super) fn students_with_notes(gradebook: &Gradebook) -> String {
         line.extend(student.remarks.iter().map(|note| wrap_note(note)));
     }
     lines.concat() + note_on_totals(gradebook)
+}
+
+/// Names the tasks that a student has passed, if there are any.
+fn passed_tasks_note(gradebook: &Gradebook, student: &Student) -> Option<String> {
+    let results = gradebook.tasks.iter().zip(&student.best);
+    let passed = results.filter(|(_, best)| best.is_some_and(|(_, mark)| mark.has_passed()));
+    let ids = Vec::from_iter(passed.map(|(task, _)| &*task.id));
+    (!ids.is_empty()).then(|| wrap_note(&format!("passed: {}", ids.join(", "))))
 }
 
 fn note_on_totals(gradebook: &Gradebook) -> &'static str {
