@@ -11,6 +11,7 @@ mod faults;
 mod frames;
 mod keys;
 mod link;
+mod palette;
 mod picture;
 mod session;
 mod url;
