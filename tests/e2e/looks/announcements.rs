@@ -54,7 +54,9 @@ async fn a_lesson_announces_its_step_and_then_its_result_once() -> Outcome {
     Window::LAPTOP
         .with_site(async |page| {
             page.open_app("?lesson=one-copy").await?;
-            page.find("button", "Next").await?;
+            let is_over = "() => !!document.querySelector('.guide[data-state=ready]')
+                && document.getElementById('announcements').textContent.includes('for term 1')";
+            page.wait_for_js("the end of the first step", is_over, &[]).await?;
             page.run_js(RECORD).await?;
 
             page.click("button", "Next").await?;
