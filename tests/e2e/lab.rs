@@ -28,6 +28,7 @@ async fn a_lab_is_rebuilt_on_edits_and_its_module_runs_on_a_static_site() -> Out
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             assert_ne!(stories::read_share_dialog(page).await?.1, digest);
             page.click_menu_item("Share…").await?;
+            stories::show_more_ways_to_share(page).await?;
             let run_file = download_text(page, "Save as file").await?;
             page.press_keys(Key::Escape + "").await?;
 

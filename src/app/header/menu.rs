@@ -32,7 +32,7 @@ const RUN_ITEMS: [Item; 3] = [
     Item {
         shortcut: Shortcut::Share,
         label: "Share…",
-        title: "Share this run as a link, QR code, or file (s)",
+        title: "Share this run as a link, a web page, or a slide (s)",
     },
     Item {
         shortcut: Shortcut::Runs,

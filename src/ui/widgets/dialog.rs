@@ -10,7 +10,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use web_sys::HtmlDialogElement;
+use web_sys::{HtmlDialogElement, MouseEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,
     use_mut_ref, use_node_ref,
@@ -151,6 +151,20 @@ pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
     html! {
         <button type="button" class="button text" onclick={on_close.reform(|_| ())}>
             { "Close" }
+        </button>
+    }
+}
+
+/// Renders one of a dialog's tools as a button, with its description below its label.
+pub(crate) fn menu_item(
+    label: &'static str,
+    description: &'static str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <button type="button" class="menu-item" aria-description={description} {onclick}>
+            { label }
+            <small aria-hidden="true">{ description }</small>
         </button>
     }
 }

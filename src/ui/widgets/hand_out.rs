@@ -3,7 +3,7 @@
 
 use kvorum_handout::Content;
 use wasm_bindgen_futures::spawn_local;
-use yew::{Callback, Html, Properties, component, html, use_state};
+use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state};
 
 use crate::browser::download::{download, file_name, saved_status};
 use crate::browser::{handout, public_address};
@@ -11,6 +11,10 @@ use crate::model::link_scope::LinkBase;
 use crate::ui::widgets::events::{callback, field_value};
 
 const BYTES_PER_MEGABYTE: usize = 1_000_000;
+
+pub(crate) const PACKING: &str = "Preparing the file…";
+pub(crate) const PACKING_FAILED: &str =
+    "Part of Kvorum failed to load. Check your connection and try again.";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -21,9 +25,6 @@ pub(crate) struct Props {
     /// The start of every link. It's a property so that a new public URL triggers a render.
     #[prop_or_else(public_address::link_base)]
     pub(crate) base: LinkBase,
-    /// Whether a link is offered too. If not, the warning and the URL field are left out.
-    #[prop_or(true)]
-    pub(crate) has_link: bool,
 }
 
 /// The progress of building the standalone HTML file.
@@ -37,65 +38,77 @@ enum Packing {
 
 /// Offers the standalone HTML file, with a warning if other people can't open the link.
 #[component]
-pub(crate) fn HandOut(props: &Props) -> Html {
-    let packing = use_state(|| Packing::NotRequested);
-
-    let on_save = callback((props.content.clone(), packing.clone()), |(content, packing), _| {
-        if **packing == Packing::InProgress {
-            return;
-        }
-
-        packing.set(Packing::InProgress);
-        let content = content.emit(());
-        let packing = packing.setter();
-        spawn_local(async move { packing.set(pack_and_download(&content).await) });
-    });
-
-    let status = status_text(&packing);
-    let warning = if props.has_link { props.base.scope.warning() } else { None };
-    let typed_address = if props.has_link { props.base.typed_address.as_ref() } else { None };
+pub(crate) fn HandOut(Props { content, on_address, base }: &Props) -> Html {
+    let web_page = use_web_page(content.clone());
+    let warning = base.scope.warning();
+    let description = "This saves all of Kvorum as a single file that anyone can double-click to \
+        open, even offline.";
 
     html! {
         <div class="message-box hand-out" data-tone={warning.map(|_| "warning")}>
             if let Some(warning) = warning {
                 <p><b>{ warning }</b>{ " To share with others, save it as a web page instead." }</p>
             }
-            <div
-                class="row"
-            >
-                <button type="button" class="button" onclick={on_save}>
-                    { "Save as a web page" }
-                </button>
-                <p aria-live="polite">{ status }</p>
-            </div>
-            if let Some(address) = typed_address { { address_field(address, props) } }
+            <div class="row">{ web_page.button() }<p>{ web_page.status(description) }</p></div>
+            if let Some(field) = address_field(base, on_address) {
+                <details>
+                    <summary>{ "Do you host Kvorum on your own site?" }</summary>
+                    { field }
+                </details>
+            }
         </div>
     }
 }
 
-fn status_text(packing: &Packing) -> String {
-    match packing {
-        Packing::NotRequested => {
-            "This saves all of Kvorum as a single file that anyone can double-click to open, even \
-             offline."
-                .into()
-        }
-        Packing::InProgress => "Preparing the file…".into(),
-        Packing::Saved { name, megabytes } => saved_status(format!(
-            "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
-        )),
-        Packing::Failed => {
-            "Part of Kvorum failed to load. Check your connection and try again.".into()
-        }
+/// The two parts of the *Save as a web page* control, which each dialog arranges in its own way.
+pub(crate) struct WebPage {
+    packing: UseStateHandle<Packing>,
+    content: Callback<(), Content>,
+}
+
+/// `content` returns what the file opens with.
+#[yew::hook]
+pub(crate) fn use_web_page(content: Callback<(), Content>) -> WebPage {
+    WebPage { packing: use_state(|| Packing::NotRequested), content }
+}
+
+impl WebPage {
+    pub(crate) fn button(&self) -> Html {
+        let captured = (self.content.clone(), self.packing.clone());
+        let onclick = callback(captured, |(content, packing), _| {
+            if **packing == Packing::InProgress {
+                return;
+            }
+
+            packing.set(Packing::InProgress);
+            let content = content.emit(());
+            let packing = packing.setter();
+            spawn_local(async move { packing.set(pack_and_download(&content).await) });
+        });
+
+        html! { <button type="button" class="button" {onclick}>{ "Save as a web page" }</button> }
+    }
+
+    /// Renders `description` until the user clicks the button, and then the progress.
+    pub(crate) fn status(&self, description: &str) -> Html {
+        let text = match &*self.packing {
+            Packing::NotRequested => description.into(),
+            Packing::InProgress => PACKING.into(),
+            Packing::Saved { name, megabytes } => saved_status(format!(
+                "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
+            )),
+            Packing::Failed => PACKING_FAILED.into(),
+        };
+        html! { <span aria-live="polite">{ text }</span> }
     }
 }
 
-/// Renders the collapsed field for the URL of the user's own copy of the app.
-fn address_field(typed_address: &str, props: &Props) -> Html {
-    let oninput = props.on_address.reform(|event| public_address::set(field_value(event)));
-    html! {
-        <details>
-            <summary>{ "Do you host Kvorum on your own site?" }</summary>
+/// Renders the field for the URL of the user's own copy of the app, unless this copy is public.
+pub(crate) fn address_field(base: &LinkBase, on_address: &Callback<()>) -> Option<Html> {
+    let value = base.typed_address.clone()?;
+    let oninput = on_address.reform(|event| public_address::set(field_value(event)));
+    Some(html! {
+        <>
             <label class="field">
                 <span>{ "Public URL to use in all links" }</span>
                 <input
@@ -104,17 +117,17 @@ fn address_field(typed_address: &str, props: &Props) -> Html {
                     maxlength="300"
                     placeholder="https://example.org/kvorum/"
                     spellcheck="false"
-                    value={typed_address.to_string()}
+                    {value}
                     {oninput}
                 />
             </label>
-            if props.base.has_invalid_address() {
+            if base.has_invalid_address() {
                 <p class="problem">
                     { "This isn't a valid website URL, so it won't be used in links." }
                 </p>
             }
-        </details>
-    }
+        </>
+    })
 }
 
 async fn pack_and_download(content: &Content) -> Packing {

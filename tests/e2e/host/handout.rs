@@ -4,6 +4,7 @@ use driver::handout::{
     PLAIN_HTML, check_offline_search, check_reload_and_lesson, export_html, save_html,
 };
 use driver::states::{exercise_submission, submission_link};
+use driver::stories::show_more_ways_to_share;
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{Assignment, EXERCISES, Part, walkthrough_from_link};
 use kvorum_handout::{Content, to_html};
@@ -206,7 +207,7 @@ async fn an_exported_file_opens_its_run_blackboard_or_talk_and_omits_private_not
         page.drop_files(&[("noted.kvorum", WALKTHROUGH)]).await?;
         page.wait_for_text_in("region", "Guide", "Three nodes wait.").await?;
         page.submit_palette_command("Share").await?;
-        page.click("radio", "The walkthrough, including your private notes").await?;
+        page.set_checked("Include my private notes", true).await?;
 
         // Neither export contains the private note, even though it was selected for sharing.
         for html in [from_command, save_as_web_page(page).await?] {
@@ -238,7 +239,7 @@ async fn shared_links_warn_that_they_are_local_until_a_public_url_is_set() -> Ou
         handout = save_as_web_page(host).await?;
 
         // A public URL removes the warning, and is used for links and embedding.
-        host.click_element(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
+        show_more_ways_to_share(host).await?;
         host.fill("Public URL to use in all links", "example.org/k/").await?;
         host.wait_until_text_gone(WARNING).await?;
         wait_for_link(host, "Link", PUBLIC_URL).await?;

@@ -1,5 +1,6 @@
 //! Browser features that affect the app: a second tab, *Back*, printing, and forced dark modes.
 
+use driver::stories::show_more_ways_to_share;
 use driver::{Outcome, Window};
 use kvorum_course::EXERCISES;
 use serde_json::json;
@@ -39,6 +40,7 @@ async fn back_closes_nested_dialogs_without_adding_history_entries() -> Outcome 
         .open("?seed=42&paused", async |page| {
             page.find("group", "n1").await?;
             page.press_keys("s").await?;
+            show_more_ways_to_share(page).await?;
             page.click("button", "Show QR code").await?;
             let has_dialog_count =
                 "(count) => document.querySelectorAll('dialog:modal').length === count";

@@ -1,5 +1,6 @@
 //! Where the focus goes when something closes or disappears.
 
+use driver::stories::show_more_ways_to_share;
 use driver::{Outcome, Window};
 use thirtyfour::Key;
 
@@ -111,6 +112,7 @@ async fn the_cluster_view_takes_the_focus_when_the_focused_element_disappears() 
             // by then, so *Menu* gets it.
             page.open_app("?seed=42&paused").await?;
             page.click_menu_item("Share…").await?;
+            show_more_ways_to_share(page).await?;
             page.click("button", "Show QR code").await?;
 
             // Wait for the inner dialog, because the outer one has a *Close* button too.

@@ -4,6 +4,7 @@
 
 mod form;
 mod grading;
+pub(crate) mod lesson_check;
 mod menu;
 mod review;
 pub(crate) mod state;

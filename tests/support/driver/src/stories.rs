@@ -304,6 +304,16 @@ async fn watch_until_violation(page: &Page, property: &str) -> WebDriverResult<(
     .await
 }
 
+/// Expands *More ways to share* in the *Share* dialog, once that's open.
+pub async fn show_more_ways_to_share(page: &Page) -> WebDriverResult<()> {
+    let expand = "() => {
+        const section = document.querySelector('.share[open] .share-more');
+        if (section && !section.open) section.querySelector('summary').click();
+        return section?.open;
+    }";
+    page.wait_for_js("more ways to share", expand, &[]).await.map(drop)
+}
+
 /// Returns the link, the cluster digest, and the cluster time of the current moment, using the
 /// *Share* dialog. This also checks that the link can be copied.
 pub async fn read_share_dialog(page: &Page) -> WebDriverResult<(String, String, String)> {
@@ -319,6 +329,7 @@ pub async fn read_share_dialog(page: &Page) -> WebDriverResult<(String, String, 
     page.click("button", "Copy link").await?;
     page.wait_for_text("Copied the link.").await?;
 
+    show_more_ways_to_share(page).await?;
     let dialog_text = page.text_of("dialog", "Share this run").await?;
     let digest =
         dialog_text.split("Cluster digest: ").nth(1).and_then(|rest| rest.split(' ').next());

@@ -13,6 +13,7 @@ use yew::{
 use crate::features::course::homework::form::{
     MAX_FILE_BYTES, dialog_section, file_name, text_field,
 };
+use crate::features::course::homework::lesson_check::{LessonCheck, use_lesson_check};
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
 use crate::features::course::homework::teacher::practice_offer::{
     PracticeSetForm, existing_sets_section, new_set_section,
@@ -43,6 +44,11 @@ pub(crate) fn NewAssignmentDialog(props: &PersistentDialogProps) -> Html {
             if opening.is_some() { stored::saved_walkthroughs(&props.session) } else { Vec::new() };
         saved.into_iter().filter_map(PartOption::for_walkthrough).collect::<Vec<PartOption>>()
     });
+    let own_texts = form.parts.iter().filter_map(|part| match part {
+        Part::Own(text) => Some(text.clone()),
+        Part::Known(_) => None,
+    });
+    let check = use_lesson_check(&props.session, own_texts.collect());
 
     html! {
         <Dialog
@@ -56,7 +62,7 @@ pub(crate) fn NewAssignmentDialog(props: &PersistentDialogProps) -> Html {
                 <div>{ title_section(&form) }{ part_sections(&form, &walkthroughs) }</div>
                 <div class="panel group assignment-sharing">
                     <h3>{ "Share with your students" }</h3>
-                    { share_panel(&form) }
+                    { share_panel(&form, &check) }
                 </div>
             </div>
         </Dialog>
@@ -88,7 +94,7 @@ fn part_sections(form: &Form, walkthroughs: &[PartOption]) -> Html {
     html! {
         <>
             if !walkthroughs.is_empty() {
-                { checklist("Your walkthroughs (no notes)", walkthroughs.iter().cloned(), parts) }
+                { checklist("Your lessons (without private notes)", walkthroughs.iter().cloned(), parts) }
             }
             { checklist("Lessons", lessons, parts) }
             { checklist("Challenges", challenges, parts) }
@@ -142,7 +148,17 @@ impl Form {
 }
 
 /// The assignment's link, or what the teacher has to do to get one.
-fn share_panel(form: &Form) -> Html {
+fn share_panel(form: &Form, check: &LessonCheck) -> Html {
+    match check {
+        LessonCheck::Passed => {}
+        LessonCheck::NeedsEngine(reason) => return html! { <p class="quiet">{ *reason }</p> },
+        // The assignment's copy has no notes, so its line numbers wouldn't match the teacher's file.
+        LessonCheck::Failed { title, .. } => {
+            let problem = format!("“{title}” has mistakes. Open it to see them, or leave it out.");
+            return html! { <p class="problem" role="alert">{ problem }</p> };
+        }
+    }
+
     let Some(assignment) = form.to_assignment() else {
         return html! { <p class="quiet">{ "Fix the practice set to get a link." }</p> };
     };
