@@ -28,6 +28,7 @@ use crate::features::course::plan_homework::PlanHomeworkDialog;
 use crate::features::course::walkthrough::editor::WalkthroughEditor;
 use crate::features::explore::ExploreDialog;
 use crate::features::runs::dialog::RunsDialog;
+use crate::features::runs::embed::EmbedButton;
 use crate::features::runs::share::ShareDialog;
 use crate::features::runs::share_trace::ShareRecordingDialog;
 use crate::model::layout::panels::Dialog;
@@ -114,6 +115,7 @@ impl App {
                         progress={record.progress.clone()}
                         student={record.name().to_string()}
                     >
+                        <EmbedButton session={session.clone()} />
                         <ClassButton {session} />
                     </CourseContents>
                 }

@@ -23,7 +23,7 @@ use crate::ui::session::{Session, SessionProps};
 use crate::ui::stored_value::StoredValue;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::confirm::ConfirmButton;
-use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send, menu_item};
 use crate::ui::widgets::events::{callback, set_false, toggle};
 use crate::ui::widgets::link::QrDialog;
 use crate::ui::widgets::question;
@@ -166,17 +166,8 @@ fn footer(can_end_class: bool, on_end: Callback<()>, session: &Session) -> Html 
 /// The button in the list of lessons that opens the *Class* dialog.
 #[component]
 pub(crate) fn ClassButton(props: &SessionProps) -> Html {
-    let onclick = props.session.on_click(Shortcut::Class);
-    html! {
-        <button
-            type="button"
-            class="button"
-            title="Prepare questions, see who has joined, or open a projector window"
-            {onclick}
-        >
-            { "Class…" }
-        </button>
-    }
+    let description = "Prepare questions, see who has joined, or open a projector window.";
+    menu_item("Class…", description, props.session.on_click(Shortcut::Class))
 }
 
 #[derive(Properties, PartialEq)]

@@ -42,7 +42,8 @@ pub(crate) fn DialogTabs(props: &Props) -> Html {
                     { for (0..count).map(|index| tab(props, index)) }
                 </div>
             </div>
-            <div class="stack" id={PANEL_ID} role="tabpanel" aria-labelledby={tab_id(selected)}>
+            // The key makes each tab start at the top if the panel scrolls.
+            <div key={selected} class="stack" id={PANEL_ID} role="tabpanel" aria-labelledby={tab_id(selected)}>
                 { props.children.clone() }
             </div>
         </div>

@@ -28,9 +28,26 @@ pub(crate) async fn sign_work(page: &Page, name: &str) -> WebDriverResult<()> {
     Ok(())
 }
 
-/// Opens the *Lessons* dialog and clicks `item` in it.
+/// Opens the *Lessons* dialog and clicks `item` on the tab that has it.
 pub(crate) async fn open_from_lessons_dialog(page: &Page, item: &str) -> WebDriverResult<()> {
+    const HOMEWORK: [&str; 3] = ["My assignment", "Hand in a solution", "Progress as a file"];
+    const FOR_TEACHERS: [&str; 8] = [
+        "Embed…",
+        "Class…",
+        "Record a lesson",
+        "Edit a copy",
+        "Make an assignment",
+        "Build a challenge",
+        "Grade submissions",
+        "Printable worksheets",
+    ];
+
     page.click("button", "Lessons").await?;
+    if HOMEWORK.contains(&item) {
+        page.click("tab", "Homework").await?;
+    } else if FOR_TEACHERS.contains(&item) {
+        page.click("tab", "For teachers").await?;
+    }
     page.click("button", item).await
 }
 

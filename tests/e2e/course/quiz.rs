@@ -68,7 +68,8 @@ async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outco
 async fn start_plan_part(page: &Page, part: usize) -> WebDriverResult<()> {
     let part = &LECTURE_PLANS[0].parts[part];
     page.click("button", "Lessons").await?;
-    page.find("dialog", "Lessons and challenges").await?;
+    page.click("tab", "For teachers").await?;
+    page.find("region", "Lectures").await?;
     page.run_js("document.querySelector('.plans details').open = true").await?;
     page.click("button", &format!("{} at minute {}", part.title(), part.start_minute)).await
 }

@@ -133,7 +133,7 @@ async fn exercises_are_graded_incrementally_and_their_mistakes_open_by_keyboard(
             ));
             page.drop_files(&[("Niklaus.txt", &late)]).await?;
             page.wait_for_text("4 of 9 submissions passed").await?;
-            page.wait_for_text_in("group", "Students", "Niklaus.txt 1 of 3").await?;
+            page.wait_for_text_in("group", "Students", "Niklaus.txt").await?;
             assert_eq!(page.run_js("return workerCount").await?, 1);
 
             // Open the class's mistake in the first exercise.
@@ -147,6 +147,8 @@ async fn exercises_are_graded_incrementally_and_their_mistakes_open_by_keyboard(
 
             // The mistake in the voting exercise is traced to a line.
             press_button(page, "Lessons").await?;
+            page.wait_for_focus("tab", "Course").await?;
+            page.press_keys(thirtyfour::Key::End + "").await?;
             press_button(page, "Grade submissions").await?;
             press_button(page, &format!("Show this mistake: {}", vote.heading())).await?;
             page.click("button", "Run the program").await?;

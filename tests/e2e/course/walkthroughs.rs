@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use driver::stories::show_more_ways_to_share;
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{Assignment, Part, Slug, walkthrough_fragment, walkthrough_from_link};
 use roxmltree::{Document, ParsingOptions};
@@ -33,7 +34,7 @@ async fn press_after_step(page: &Page, key: Key) -> WebDriverResult<()> {
 
 /// Records three steps (an election, a write, and a failover), and edits their captions.
 async fn record_and_edit(page: &Page) -> Outcome {
-    open_from_lessons_dialog(page, "Record a walkthrough").await?;
+    open_from_lessons_dialog(page, "Record a lesson").await?;
     page.wait_for_text_in("region", "Recording", "Do something to the cluster").await?;
     let old_leader = page.fast_forward(page.wait_for_leader_except(&[])).await?;
     page.click("button", "Set").await?;
@@ -62,7 +63,7 @@ async fn record_and_edit(page: &Page) -> Outcome {
     );
 
     // Add a title, a caption, a private note, and a question with two answers.
-    page.fill("Walkthrough title", "Monday").await?;
+    page.fill("Lesson title", "Monday").await?;
     page.fill("Caption for step 2", CAPTION).await?;
     page.fill("Private notes for step 2", "Only for me").await?;
     page.click("button", "Ask a question: step 3").await?;
@@ -115,17 +116,20 @@ async fn a_recorded_walkthrough_plays_after_a_reload_from_its_link_and_as_a_deck
             press_after_step(page, Key::PageUp).await?;
             wait_for_step(page, 2, CAPTION).await?;
 
-            // Only the saved file includes the private note. The link doesn't.
+            // The link and the file leave out the private note, until the teacher asks for it.
             page.run_js(CAPTURE_DOWNLOADS).await?;
             page.click_menu_item("Share…").await?;
             let link = wait_for_link(page, "Link", "#talk=").await?;
             let shared = walkthrough_from_link(&link).expect("a talk")?;
             assert!(shared.contains(CAPTION) && !shared.contains("Only for me"), "{shared}");
             assert!(shared.contains("#feedback A majority is still running."), "{shared}");
+            show_more_ways_to_share(page).await?;
+            assert_eq!(download_file(page, "Save as file").await?, shared);
+            page.set_checked("Include my private notes", true).await?;
             assert!(download_file(page, "Save as file").await?.contains("#note Only for me"));
 
             // The SVG and the deck escape the caption's markup.
-            let picture = download_file(page, "Save the step as SVG").await?;
+            let picture = download_file(page, "Save pictures as SVG").await?;
             assert!(
                 Document::parse(&picture)?
                     .descendants()
@@ -181,11 +185,11 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
             // A file that kills a nonexistent node is rejected. A valid file clears the notice.
             page.drop_files(&[("takeover.kvorum", &WALKTHROUGH.replace("kill leader", "kill n9"))])
                 .await?;
-            page.wait_for_text("Step 3 of the lesson can't be run").await?;
+            page.wait_for_text("This file has 1 mistake").await?;
             page.drop_files(&[("takeover.kvorum", WALKTHROUGH)]).await?;
             page.wait_for_js(
                 "no stale notice",
-                "() => !document.body.innerText.includes('be run')",
+                "() => !document.body.innerText.includes('has 1 mistake')",
                 &[],
             )
             .await?;
@@ -197,7 +201,7 @@ async fn a_walkthrough_file_can_be_imported_edited_and_assigned() -> Outcome {
             page.click("button", "Move up: step 3").await?;
             page.wait_for_focus("button", "Move up: step 2").await?;
             page.press_keys(Key::Enter + "").await?;
-            page.wait_for_text("This step can't be run here").await?;
+            page.wait_for_text("A command can't be run").await?;
             page.click("button", "Remove: step 1").await?;
             page.wait_until_gone("textbox", "Caption for step 3").await?;
             for _ in 0..3 {
@@ -248,14 +252,14 @@ async fn a_walkthrough_link_asks_before_running_a_program_and_is_rejected_if_tru
 
     Window::LAPTOP
         .open(&format!("#{link}"), async |page| {
-            page.wait_for_text("This walkthrough runs a JavaScript program").await?;
+            page.wait_for_text("This lesson runs a JavaScript program").await?;
             assert!(page.find_all("region", "Guide").await?.is_empty());
             page.click("button", "Run it").await?;
             wait_for_step(page, 1, "An election.").await?;
 
             // Open only the start of the link.
             page.run_js(&format!("location.hash = '{}'", &link[..40])).await?;
-            page.wait_for_text("This walkthrough link is damaged").await?;
+            page.wait_for_text("This lesson link is damaged").await?;
             Ok(())
         })
         .await

@@ -104,7 +104,7 @@ async fn a_walkthrough_survives_an_undone_deletion_and_a_full_storage() -> Outco
             // An edit that can't be stored is reported, and lasts as long as the page is open.
             open_from_lessons_dialog(page, "Edit “Takeover”").await?;
             page.run_js(FILL_STORAGE).await?;
-            page.fill("Walkthrough title", "Monday").await?;
+            page.fill("Lesson title", "Monday").await?;
             page.click("button", "Close").await?;
             page.wait_for_text("storage is full or blocked").await?;
             open_from_lessons_dialog(page, "Edit “Monday”").await?;

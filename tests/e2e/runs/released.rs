@@ -77,6 +77,7 @@ async fn browser_storage_from_an_earlier_release_is_fully_restored() -> Outcome 
         page.click("button", "Lessons").await?;
         page.wait_for_text_in("dialog", "Lessons and challenges", WALKTHROUGH_TITLE).await?;
         page.wait_for_text_in("dialog", "Lessons and challenges", "1 of 19 challenges").await?;
+        page.click("tab", "Homework").await?;
         page.click("button", "My assignment").await?;
         page.wait_for_text_in("dialog", "Week 3: elections", "1 of 4").await?;
         page.wait_for_text_in("dialog", "Week 3: elections", "step 5 of 10").await?;
@@ -84,6 +85,7 @@ async fn browser_storage_from_an_earlier_release_is_fully_restored() -> Outcome 
 
         // So is the class's question.
         page.click("button", "Lessons").await?;
+        page.click("tab", "For teachers").await?;
         page.click("button", "Class…").await?;
         page.wait_for_text_in("dialog", "Class", "Of five nodes, how many may fail?").await?;
 

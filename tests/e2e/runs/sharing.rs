@@ -1,12 +1,14 @@
 //! The *Share* dialog: a link's title and note, its QR code, and embedding in another page.
 
-use driver::{Outcome, Page, Site, Window};
+use driver::stories::show_more_ways_to_share;
+use driver::{Outcome, Page, Site, Window, files};
 use kvorum_playground::{Archive, Bookmark, SavedRun};
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 use super::exports::{CAPTURE_DOWNLOADS, download_file};
+use crate::course::homework::{open_from_lessons_dialog, wait_for_link};
 
 /// Waits until the link in the *Share* dialog differs from `before`, and returns it.
 async fn wait_for_new_link(page: &Page, before: &str) -> WebDriverResult<String> {
@@ -76,11 +78,12 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
     const READ_PREVIEW: &str =
         "const text = document.querySelector('.embed textarea')?.value ?? '';
         const written = new DOMParser().parseFromString(text, 'text/html').querySelector('iframe');
+        const src = written?.getAttribute('src');
         const frame = document.querySelector('.preview iframe');
         const inner = frame?.contentDocument;
         return {
-            matchesSnippet: written?.src === frame?.src,
-            src: written?.src,
+            matchesSnippet: !!frame && src?.replace(/^kvorum.html/, '') === frame.src.replace(/^[^?]*/, ''),
+            src,
             size: [frame?.clientWidth, frame?.clientHeight],
             cards: inner?.querySelectorAll('.card').length,
             parts: inner?.querySelector('.page')?.dataset.embed,
@@ -91,7 +94,7 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press_keys("s").await?;
             page.click("button", "Embed…").await?;
-            page.find("dialog", "Embed in another page").await?;
+            page.find("dialog", "Embed in a slide or page").await?;
 
             let wait_for_preview =
                 async |what: &str, is_ready: &dyn Fn(&serde_json::Value) -> bool| {
@@ -102,7 +105,13 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
                     .await
                 };
 
-            // By default, it embeds the current run with its timeline.
+            // By default, it embeds the current run as a slide.
+            wait_for_preview("a slide", &|frame| frame["cards"] == 5 && frame["parts"] == "slide")
+                .await?;
+
+            // The app's own layout starts with the timeline.
+            page.run_js("document.querySelector('.embed-layout summary').click()").await?;
+            page.click("radio", "App").await?;
             let run = wait_for_preview("the run", &|frame| {
                 frame["cards"] == 5 && frame["parts"] == "stage timeline"
             })
@@ -119,12 +128,7 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
             .await?;
 
             // Embed a lesson instead of the run.
-            page.run_js(
-                "const select = document.querySelector('.embed select');
-                select.value = 'lesson=split-vote';
-                select.dispatchEvent(new Event('change', { bubbles: true }));",
-            )
-            .await?;
+            page.select_option("Content", "Split vote").await?;
             let lesson = wait_for_preview("a lesson", &|frame| {
                 frame["text"].as_str().is_some_and(|text| text.contains("Split vote"))
             })
@@ -155,11 +159,54 @@ async fn the_embed_dialog_previews_the_iframe_that_it_generates() -> Outcome {
 
 #[tokio::test]
 #[ignore = "thorough"]
+async fn the_embeds_html_and_its_two_files_make_a_slide_that_works_offline() -> Outcome {
+    const SHOWS_CAPTION: &str = "(caption) => document.body.innerText.includes(caption)";
+    const LESSON: &str = "# Takeover\n#\n#id takeover\n#chapter mine\ncluster 3 seed 7\n\
+        #: An election.\nwait leader\n#: A pause.\n#note Secret.\nwait 100ms\n\
+        #: The leader dies.\nkill leader\nwait leader\n";
+
+    let story = async |page: &Page| {
+        // A lesson with a mistake has no link and no embed.
+        page.find("group", "n1").await?;
+        page.drop_files(&[("takeover.kvorum", &LESSON.replace("kill leader", "kill n9"))]).await?;
+        page.wait_for_text_in("region", "Guide", "An election.").await?;
+        open_from_lessons_dialog(page, "Embed…").await?;
+        page.wait_for_text("This lesson has mistakes.").await?;
+        assert!(page.find_all("textbox", "HTML to paste into your page").await?.is_empty());
+
+        // Embed the corrected lesson from its second step.
+        page.reload().await?;
+        page.find("region", "Guide").await?;
+        page.drop_files(&[("takeover.kvorum", &LESSON.replace("An election", "A vote"))]).await?;
+        page.wait_for_text_in("region", "Guide", "A vote.").await?;
+        page.run_js(CAPTURE_DOWNLOADS).await?;
+        open_from_lessons_dialog(page, "Embed…").await?;
+        page.select_option("First step", "2. A pause.").await?;
+        let html = wait_for_link(page, "HTML to paste into your page", "step=2").await?;
+
+        for name in ["slides.js", "kvorum.html"] {
+            let text = download_file(page, &format!("Save {name}")).await?;
+            std::fs::write(files::output_path(name), text)?;
+        }
+        let deck = files::output_path("my-slides.html");
+        std::fs::write(&deck, format!("<!DOCTYPE html><title>Slides</title>{html}"))?;
+
+        page.load_url(&format!("file://{}", deck.display())).await?;
+        page.driver().enter_frame(0).await?;
+        page.wait_for_js("the second step", SHOWS_CAPTION, &[json!("A pause.")]).await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
 async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
     let site = Site::start().await;
     Window::LAPTOP
         .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.press_keys("s").await?;
+            show_more_ways_to_share(page).await?;
             page.click("button", "Show QR code").await?;
 
             let code = page.find("img", "QR code for this link").await?;
@@ -190,6 +237,7 @@ async fn the_link_the_dialog_and_the_file_show_one_moment_while_the_cluster_play
         page.run_js(&format!("window.sharedAt = {clock}")).await?;
         let is_later = format!("() => {clock} > sharedAt + 1");
         page.fast_forward(page.wait_for_js("a later time", &is_later, &[])).await?;
+        show_more_ways_to_share(page).await?;
         let file = download_file(page, "Save as file").await?;
 
         let linked = Archive::from(Bookmark::parse(&link)?).branches.remove(0);

@@ -1,16 +1,13 @@
-//! The *Lessons* dialog. It lists the course's lessons, challenges, and exercises with the
-//! student's progress, followed by the tools for students and teachers.
+//! The *Lessons* dialog. Its tabs are the course, a student's homework, and the tools for teachers.
 
+mod chapters;
+mod item;
 mod next_lesson;
 
-use kvorum_course::{
-    CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress, Protocol, Slug,
-    ThumbnailScene, is_story,
-};
-use web_sys::MouseEvent;
-use yew::{Callback, Html, Properties, component, html};
+use kvorum_course::{CHALLENGES, EXERCISES, LESSONS, Progress, is_story};
+use yew::{Callback, Html, Properties, component, html, use_state};
 
-use crate::browser::focus;
+use self::chapters::ListContext;
 use crate::features::course::homework::HomeworkMenu;
 use crate::features::course::plans::lecture_plans;
 use crate::features::course::practice_links;
@@ -19,9 +16,11 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
+use crate::ui::widgets::dialog_tabs::DialogTabs;
+use crate::ui::widgets::events::set_state;
 use crate::ui::widgets::figures::blackboard_buttons;
-use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::thumbnail::Thumbnail;
+
+pub(super) use self::item::ItemButton;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -31,58 +30,120 @@ pub(crate) struct Props {
     pub(crate) student: String,
     /// Whether the JavaScript engine is loaded, which the pictures of other protocols need.
     pub(crate) has_engine: bool,
-    /// Additional tools for teachers.
+    /// The menu items for presenting, which belong to other features.
     #[prop_or_default]
     pub(crate) children: Html,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tab {
+    Course,
+    Homework,
+    Teachers,
+}
+
+impl Tab {
+    const ALL: [Self; 3] = [Self::Course, Self::Homework, Self::Teachers];
+
+    fn title(self) -> &'static str {
+        match self {
+            Self::Course => "Course",
+            Self::Homework => "Homework",
+            Self::Teachers => "For teachers",
+        }
+    }
 }
 
 #[component]
 pub(crate) fn CourseContents(props: &Props) -> Html {
     let session = &props.session;
     let on_request = close_then_send::<GuideRequest>(session);
-    let context = ListContext {
-        progress: &props.progress,
-        has_engine: props.has_engine,
-        on_request: &on_request,
+    let tab = use_state(|| Tab::Course);
+
+    let page = match *tab {
+        Tab::Course => course(props, &on_request),
+        Tab::Homework => student_tools(session),
+        Tab::Teachers => teacher_tools(props, &on_request),
     };
 
     html! {
         <Dialog
-            class="dialog wide contents"
+            class="dialog wide at-top contents"
             id="contents-title"
             title="Lessons and challenges"
             on_close={close_callback(session)}
         >
-            { next_lesson::banner(&props.progress, &on_request) }
-            <p class="quiet">
-                if !props.student.is_empty() {
-                    { "Working as " }
-                    <b class="student-name"><bdi>{ &props.student }</bdi></b>
-                    { ". " }
-                }
-                { progress_summary(&props.progress) }
-            </p>
-            <WalkthroughChapter session={session.clone()} on_request={&on_request} />
-            <>{ for chapter_names().into_iter().map(|name| chapter(name, context)) }</>
-            { exercises_chapter(context) }
-            { student_tools(session) }
-            { teacher_tools(props, &on_request) }
+            <DialogTabs
+                label="Sections"
+                titles={Tab::ALL.map(Tab::title).to_vec()}
+                selected={*tab as usize}
+                on_select={set_state(&tab).reform(|index: usize| Tab::ALL[index])}
+            >
+                { page }
+            </DialogTabs>
             <div class="dialog-foot">{ footer_buttons(session) }</div>
         </Dialog>
     }
 }
 
-/// Renders the buttons that scroll to the sections after the course or open another activity.
+fn course(props: &Props, on_request: &Callback<GuideRequest>) -> Html {
+    let Props { session, progress, student, has_engine, .. } = props;
+    let context = ListContext { progress, has_engine: *has_engine, on_request };
+
+    html! {
+        <div key="course" class="course-list">
+            <div class="next-step stack">
+                { next_lesson::banner(progress, on_request) }
+                <p class="quiet">
+                    if !student.is_empty() {
+                        { "Working as " }
+                        <b class="student-name"><bdi>{ student }</bdi></b>
+                        { ". " }
+                    }
+                    { progress_summary(progress) }
+                </p>
+            </div>
+            { chapters::index(progress) }
+            <div>
+                <WalkthroughChapter session={session.clone()} {on_request} />
+                { chapters::chapters(context) }
+            </div>
+        </div>
+    }
+}
+
+fn student_tools(session: &Session) -> Html {
+    html! {
+        <div key="students" class="contents-tools">
+            <HomeworkMenu session={session.clone()} />
+            { blackboard_buttons(&close_then_send(session)) }
+        </div>
+    }
+}
+
+fn teacher_tools(props: &Props, on_request: &Callback<GuideRequest>) -> Html {
+    let Props { session, children, .. } = props;
+    html! {
+        <div key="teachers" class="contents-tools">
+            <div class="stack">
+                <section class="homework-menu" aria-labelledby="present-title">
+                    <h3 id="present-title">{ "Present" }</h3>
+                    <div class="homework-items">{ children.clone() }</div>
+                </section>
+                { lecture_plans(on_request) }
+            </div>
+            <WalkthroughTools session={session.clone()} {on_request} />
+            <HomeworkMenu session={session.clone()} is_for_teachers=true />
+            { blackboard_buttons(&close_then_send(session)) }
+        </div>
+    }
+}
+
+/// Renders the buttons that open another activity.
 fn footer_buttons(session: &Session) -> Html {
     let explore_description = "Counterexamples, incidents, other protocols, and your own programs";
     html! {
         <>
-            <button type="button" class="button text" onclick={|_| focus::set("#student-tools")}>
-                { "Homework" }
-            </button>
-            <button type="button" class="button text" onclick={|_| focus::set("#teacher-tools")}>
-                { "For teachers" }
-            </button>
             { practice_links::menu_button(session) }
             <button
                 type="button"
@@ -104,56 +165,6 @@ fn footer_buttons(session: &Session) -> Html {
     }
 }
 
-fn student_tools(session: &Session) -> Html {
-    html! {
-        <section class="contents-tools" aria-labelledby="student-tools">
-            <h2 id="student-tools" tabindex="-1">{ "For students" }</h2>
-            <HomeworkMenu session={session.clone()} />
-            { blackboard_buttons(&close_then_send(session)) }
-        </section>
-    }
-}
-
-/// Renders the section for teachers. It comes last, where it doesn't distract students.
-fn teacher_tools(props: &Props, on_request: &Callback<GuideRequest>) -> Html {
-    let Props { session, children, .. } = props;
-    html! {
-        <section class="contents-tools" aria-labelledby="teacher-tools">
-            <h2 id="teacher-tools" tabindex="-1">{ "For teachers" }</h2>
-            { lecture_plans(on_request) }
-            <HomeworkMenu session={session.clone()} is_for_teachers=true>
-                { children.clone() }
-            </HomeworkMenu>
-            <WalkthroughTools session={session.clone()} {on_request} />
-        </section>
-    }
-}
-
-/// The data that all items of the list need.
-#[derive(Clone, Copy)]
-struct ListContext<'a> {
-    progress: &'a Progress,
-    has_engine: bool,
-    on_request: &'a Callback<GuideRequest>,
-}
-
-impl ListContext<'_> {
-    fn thumbnail(self, scene: ThumbnailScene) -> Html {
-        html! { <Thumbnail {scene} has_engine={self.has_engine} /> }
-    }
-}
-
-/// The names of the chapters, in the order of the lessons.
-fn chapter_names() -> Vec<&'static str> {
-    let mut names: Vec<&str> = Vec::new();
-    for entry in LESSONS.iter().chain(CHALLENGES) {
-        if !names.contains(&entry.chapter()) {
-            names.push(entry.chapter());
-        }
-    }
-    names
-}
-
 /// Counts the finished lessons. Stories save their progress too, but they aren't in the course.
 pub(super) fn count_finished_lessons(progress: &Progress) -> usize {
     progress.lessons.iter().filter(|(id, lesson)| lesson.done && !is_story(id)).count()
@@ -169,189 +180,4 @@ fn progress_summary(progress: &Progress) -> String {
         CHALLENGES.len(),
         EXERCISES.len()
     )
-}
-
-/// Renders a chapter's lessons, followed by its challenges. The chapter about other protocols ends
-/// with a link to their comparison.
-fn chapter(name: &'static str, context: ListContext<'_>) -> Html {
-    let title = Slug::new(name).map_or_else(|| name.to_string(), |slug| slug.as_heading());
-    let is_in_chapter = |entry: &&Entry| entry.chapter() == name;
-
-    // Lessons are numbered across the whole course.
-    let lessons = LESSONS.iter().enumerate().filter(|(_, entry)| is_in_chapter(entry));
-    let lessons = lessons.map(|(index, entry)| lesson_item(index + 1, entry, context));
-    let challenges =
-        CHALLENGES.iter().filter(is_in_chapter).map(|entry| challenge_item(entry, context));
-
-    let has_protocols =
-        LESSONS.iter().filter(is_in_chapter).any(|lesson| Protocol::named(lesson.id).is_some());
-    let comparison = if has_protocols { Some(comparison_item(context)) } else { None };
-
-    html! {
-        <section key={name} class="chapter" aria-label={title.clone()}>
-            <h3>{ title }</h3>
-            <ul role="list">{ for lessons.chain(challenges).chain(comparison) }</ul>
-        </section>
-    }
-}
-
-fn comparison_item(context: ListContext<'_>) -> Html {
-    let description =
-        "See what a write costs in each protocol and what happens when a node or link fails.";
-    let button = ItemButton {
-        marker: "=",
-        thumbnail: context.thumbnail(ThumbnailScene::protocol_comparison()),
-        title: "Compare them with Raft",
-        description_prefix: "",
-        description,
-        status: "",
-        onclick: context.on_request.reform(|_: MouseEvent| GuideRequest::CompareProtocols),
-    };
-    html! { <li key="comparison">{ button.render() }</li> }
-}
-
-/// Renders the last chapter, in which the student writes programs.
-fn exercises_chapter(context: ListContext<'_>) -> Html {
-    let items = EXERCISES.iter().map(|exercise| exercise_item(exercise, context));
-    html! {
-        <section key="build" class="chapter" aria-label="Build it">
-            <h3>{ "Build it: write Raft in JavaScript" }</h3>
-            <ul role="list">{ for items }</ul>
-        </section>
-    }
-}
-
-fn exercise_item(exercise: &'static Exercise, context: ListContext<'_>) -> Html {
-    // Passed exercises are stored together with solved challenges.
-    let is_done = context.progress.challenges.get(&exercise.slug()).is_some();
-    let status = format!("{}{}", exercise.effort(), if is_done { " · ✓ passed" } else { "" });
-    let number = exercise.number.to_string();
-
-    let button = ItemButton {
-        marker: &number,
-        thumbnail: context.thumbnail(ThumbnailScene::Exercise(exercise)),
-        title: exercise.title,
-        description_prefix: "Exercise: ",
-        description: exercise.missing,
-        status: &status,
-        onclick: context.on_request.reform(|_: MouseEvent| GuideRequest::Build(exercise.id)),
-    };
-    html! { <li key={exercise.id} data-is={is_done.then_some("done")}>{ button.render() }</li> }
-}
-
-/// Renders a lesson. If the student left it partway through, it resumes there and gets a separate
-/// *Restart* button.
-fn lesson_item(number: usize, entry: &'static Entry, context: ListContext<'_>) -> Html {
-    let saved = next_lesson::progress_in(entry, context.progress);
-    let is_done = saved.is_some_and(|saved| saved.done);
-
-    let (request, status, restart) = match saved {
-        Some(LessonProgress { done: true, .. }) => {
-            (GuideRequest::Begin(entry.id), "✓ done".to_string(), None)
-        }
-        // A lesson that was left at its first step has nothing to resume.
-        Some(LessonProgress { step, .. }) if step > 1 => (
-            GuideRequest::BeginAtStep(entry.id, step),
-            format!("at step {step}"),
-            Some(restart_button(entry, context.on_request)),
-        ),
-        _ => (GuideRequest::Begin(entry.id), String::new(), None),
-    };
-
-    html! {
-        <li key={entry.id} data-is={is_done.then_some("done")}>
-            { entry_button(entry, request, &format!("{number}"), &status, context) }
-            { restart }
-        </li>
-    }
-}
-
-fn restart_button(lesson: &'static Entry, on_request: &Callback<GuideRequest>) -> Html {
-    let onclick = on_request.reform(|_: MouseEvent| GuideRequest::Begin(lesson.id));
-    let label = format!("Restart “{}”", lesson.title());
-    html! {
-        <button type="button" class="button compact" aria-label={label} {onclick}>
-            { "Restart" }
-        </button>
-    }
-}
-
-/// Renders a challenge, with the student's best result if they've solved it.
-fn challenge_item(entry: &'static Entry, context: ListContext<'_>) -> Html {
-    let solved = context.progress.challenges.iter().find(|(id, _)| id.as_str() == entry.id);
-    let status = match solved {
-        Some((_, best)) => {
-            let hint_note = if best.without_hints { ", without hints" } else { "" };
-            format!("✓ best: {}{hint_note}", best.actions)
-        }
-        None => String::new(),
-    };
-
-    html! {
-        <li key={entry.id} data-is={solved.is_some().then_some("done")}>
-            { entry_button(entry, GuideRequest::Begin(entry.id), "★", &status, context) }
-        </li>
-    }
-}
-
-/// Renders the button that opens a lesson or challenge by sending `request`. Its last line shows
-/// the expected effort, followed by `status` unless that's empty.
-fn entry_button(
-    entry: &'static Entry,
-    request: GuideRequest,
-    marker: &str,
-    status: &str,
-    context: ListContext<'_>,
-) -> Html {
-    let effort = entry.effort().to_string();
-    let status = if status.is_empty() { effort } else { format!("{effort} · {status}") };
-    let description = with_section_signs(entry.about());
-
-    let button = ItemButton {
-        marker,
-        thumbnail: context.thumbnail(ThumbnailScene::Course(entry)),
-        title: entry.title(),
-        description_prefix: if entry.is_challenge() { "Challenge: " } else { "" },
-        description: &description,
-        status: &status,
-        onclick: context.on_request.reform(move |_: MouseEvent| request.clone()),
-    };
-    button.render()
-}
-
-/// The button that opens one of a chapter's items.
-pub(super) struct ItemButton<'a> {
-    /// The number or symbol in front of the title.
-    pub(super) marker: &'a str,
-    pub(super) thumbnail: Html,
-    pub(super) title: &'a str,
-    /// Tells screen readers what kind of item this is, because they skip the marker.
-    pub(super) description_prefix: &'a str,
-    pub(super) description: &'a str,
-    pub(super) status: &'a str,
-    pub(super) onclick: Callback<MouseEvent>,
-}
-
-impl ItemButton<'_> {
-    /// Renders the button. Only the title is its accessible name, and screen readers get the rest
-    /// as its description.
-    pub(super) fn render(self) -> Html {
-        let Self { marker, thumbnail, title, description_prefix, description, status, onclick } =
-            self;
-        html! {
-            <button
-                type="button"
-                class="menu-item"
-                aria-description={format!("{description_prefix}{description} {status}")}
-                {onclick}
-            >
-                { thumbnail }
-                <span>
-                    <b><span class="quiet" aria-hidden="true">{ marker }{ " " }</span>{ title }</b>
-                    <small aria-hidden="true">{ description }</small>
-                    <small class="chapter-state" aria-hidden="true">{ status }</small>
-                </span>
-            </button>
-        }
-    }
 }

@@ -59,10 +59,14 @@ const startLesson = async text => {
     await waitFrames(4);
 };
 
-// Opens one of the dialogs in the homework menu.
-const openTeacherTool = async text => {
+const showTeacherTools = async () => {
     click('#lessons');
+    await clickButton('For teachers');
     await waitUntil(() => isShown('.homework-menu'));
+};
+
+const openTeacherTool = async text => {
+    await showTeacherTools();
     findMenuItem(text).click();
 };
 

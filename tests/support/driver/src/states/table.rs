@@ -170,7 +170,7 @@ pub const STATES: &[State] = &[
     scripted(
         Run::Desk,
         "prepared questions",
-        "click('#lessons'); await clickButton('Class…');
+        "await openTeacherTool('Class…');
             await waitUntil(() => isShown('.class-prepared'));
             query('.class-prepared details').open = true;
             fill('.class-prepared textarea',
@@ -274,6 +274,11 @@ pub const STATES: &[State] = &[
         "dialog[open] .keys",
     ),
     on_history("share", "press('s')", ".share[open]"),
+    on_history(
+        "more ways to share",
+        "press('s'); await waitUntil(() => isShown('.share')); query('.share-more').open = true",
+        ".share-more li",
+    ),
     on_history("runs", "press('r')", ".runs[open]"),
     on_history(
         "exports",
@@ -282,7 +287,8 @@ pub const STATES: &[State] = &[
     ),
     on_history(
         "the qr code",
-        "press('s'); await waitUntil(() => isShown('.share')); findButton('Show QR code').click()",
+        "press('s'); await waitUntil(() => isShown('.share')); query('.share-more').open = true;
+        await clickButton('Show QR code')",
         ".code[open] svg",
     ),
     on_history(
@@ -307,6 +313,7 @@ pub const STATES: &[State] = &[
         "dialog[open] form",
     ),
     on_history("the lessons", "click('#lessons')", ".contents[open]"),
+    on_history("the tools for teachers", "await showTeacherTools()", ".contents-tools"),
     on_history(
         "explore",
         "click('#lessons'); await waitUntil(() => isShown('.contents'));
