@@ -91,7 +91,7 @@ impl Topic {
     pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Counterexamples => {
-                "Why does Raft need each of its rules? In these short walkthroughs, you predict \
+                "Why does Raft need each of its rules? In these short lessons, you predict \
                  what goes wrong when one is missing. In each picture, the left cluster runs \
                  without the rule and the right one follows it."
             }

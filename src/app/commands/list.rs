@@ -115,7 +115,10 @@ fn shortcut_synonyms(shortcut: &Shortcut) -> &'static str {
         Shortcut::ReviveAll => "revive, bring back, recover, killed, crashed, dead, server",
         Shortcut::Pin => "bookmark, mark",
         Shortcut::Key => "write, read, put, store, value, request",
-        Shortcut::Share => "link, save, export, download, file, qr code, embed, screenshot",
+        Shortcut::Share => {
+            "link, save, export, download, file, qr code, embed, screenshot, iframe, slide, slides, \
+             powerpoint"
+        }
         Shortcut::Runs => "open, load, import, history, saved, file, rename, kept in this browser",
         Shortcut::Theme => "theme, dark mode, light mode, night",
         Shortcut::Settings => {
@@ -124,7 +127,9 @@ fn shortcut_synonyms(shortcut: &Shortcut) -> &'static str {
         Shortcut::Projector => "fullscreen, full screen, present, presentation, bigger, beamer",
         Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
         Shortcut::Help => "help, keyboard, shortcuts, legend, keys, what the shapes mean",
-        Shortcut::Lessons => "tutorial, tour, course, learn, lecture, plan",
+        Shortcut::Lessons => {
+            "tutorial, tour, course, learn, lecture, plan, walkthrough, walkthroughs, talk, teacher"
+        }
         Shortcut::Paper => "figure 2, basic, plain, textbook, original",
         Shortcut::ByHand => "manual, manually, by hand, deliver",
         Shortcut::Blackboard(None) => {
@@ -485,6 +490,9 @@ mod tests {
             ("by hand", "Manual mode"),
             ("practice", "Practice: solve"),
             ("practice requestvote", "Practice: Handle RequestVote"),
+            ("walkthrough", "Lessons"),
+            ("talk", "Lessons"),
+            ("slides", "Share this run"),
             ("verdicts", "Show the checks"),
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);

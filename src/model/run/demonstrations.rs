@@ -48,9 +48,7 @@ impl AppState {
 
     fn set_up_demonstration(&mut self, demonstration: Demonstration) -> Result<(), String> {
         if matches!(self.activity, Activity::Recording(_)) {
-            return Err(
-                "Finish recording your walkthrough before you start a demonstration.".into()
-            );
+            return Err("Finish recording your lesson before you start a demonstration.".into());
         }
         let is_of_clients = Demonstration::OF_CLIENTS.contains(&demonstration);
         if self.is_live() || !(is_of_clients || self.offers_demonstrations()) {
