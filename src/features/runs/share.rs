@@ -117,14 +117,19 @@ pub(crate) fn ShareDialog(Props { session, choices }: &Props) -> Html {
                     <IntroductionFields session={session.clone()} {start} on_change={on_start} />
                 }
                 // Without a link, the user needs the file.
-                <details class="share-more" open={usable_link.is_none()}>
+                <details
+                    class="share-more"
+                    open={usable_link.is_none()}
+                >
                     <summary>{ "More ways to share" }</summary>
                     { more_ways(session, &selection, usable_link, &status.setter()) }
                     <div class="stack">
                         if usable_link.is_some() {
                             { address_field(&public_address::link_base(), &on_address) }
                         }
-                        <div class="row">
+                        <div
+                            class="row"
+                        >
                             { open_file_button(session, close_callback(session)) }
                             { link.as_deref().map(|link| small_print(&selection, link)) }
                         </div>
@@ -158,7 +163,10 @@ fn link_item(session: &Session, selection: &Selection, link: Option<&str>) -> Ht
             return html! {
                 <li>
                     <div class="group">
-                        <ShareLink link={link.to_string()} description={selection.link_description()} />
+                        <ShareLink
+                            link={link.to_string()}
+                            description={selection.link_description()}
+                        />
                         if selection.target == Target::Run { { note_for_recipients(session) } }
                     </div>
                 </li>

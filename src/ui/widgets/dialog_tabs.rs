@@ -43,7 +43,13 @@ pub(crate) fn DialogTabs(props: &Props) -> Html {
                 </div>
             </div>
             // The key makes each tab start at the top if the panel scrolls.
-            <div key={selected} class="stack" id={PANEL_ID} role="tabpanel" aria-labelledby={tab_id(selected)}>
+            <div
+                key={selected}
+                class="stack"
+                id={PANEL_ID}
+                role="tabpanel"
+                aria-labelledby={tab_id(selected)}
+            >
                 { props.children.clone() }
             </div>
         </div>

@@ -49,7 +49,12 @@ pub(crate) fn HandOut(Props { content, on_address, base }: &Props) -> Html {
             if let Some(warning) = warning {
                 <p><b>{ warning }</b>{ " To share with others, save it as a web page instead." }</p>
             }
-            <div class="row">{ web_page.button() }<p>{ web_page.status(description) }</p></div>
+            <div
+                class="row"
+            >
+                { web_page.button() }
+                <p>{ web_page.status(description) }</p>
+            </div>
             if let Some(field) = address_field(base, on_address) {
                 <details>
                     <summary>{ "Do you host Kvorum on your own site?" }</summary>

@@ -158,7 +158,9 @@ fn exercises_chapter(context: ListContext<'_>) -> Html {
     let items = EXERCISES.iter().map(|exercise| exercise_item(exercise, context));
     html! {
         <section class="chapter" aria-label="Build it">
-            <h3 id={heading_id(EXERCISES_CHAPTER)} tabindex="-1">{ "Build it: write Raft in JavaScript" }</h3>
+            <h3 id={heading_id(EXERCISES_CHAPTER)} tabindex="-1">
+                { "Build it: write Raft in JavaScript" }
+            </h3>
             <ul role="list">{ for items }</ul>
         </section>
     }

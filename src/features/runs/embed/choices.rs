@@ -71,7 +71,9 @@ pub(super) fn step_selects(frame: &Frame, on_change: &Callback<Frame>) -> Html {
     html! {
         <div class="embed-steps">
             { select("First step", *frame.steps.start(), Frame::with_first_step) }
-            if frame.is_slide() { { select("Last step", *frame.steps.end(), Frame::with_last_step) } }
+            if frame.is_slide() {
+                { select("Last step", *frame.steps.end(), Frame::with_last_step) }
+            }
         </div>
     }
 }
@@ -100,9 +102,14 @@ pub(super) fn size_and_layout(frame: &Frame, on_change: &Callback<Frame>) -> Htm
             <div class="embed-options">
                 { size_choices(frame, on_change) }
                 if frame.has_choice_of_layout() {
-                    <Segments legend="Layout">{ layout("Slide", false) }{ layout("App", true) }</Segments>
+                    <Segments legend="Layout">
+                        { layout("Slide", false) }
+                        { layout("App", true) }
+                    </Segments>
                 }
-                if !frame.is_slide() { { part_choices(frame, on_change) } }
+                if !frame.is_slide() {
+                    { part_choices(frame, on_change) }
+                }
             </div>
         </details>
     }

@@ -9,8 +9,8 @@ mod subject;
 
 use kvorum_playground::LinkStart;
 use yew::{
-    Callback, Html, NodeRef, Properties, UseStateSetter, component, html, use_effect_with, use_memo, use_node_ref,
-    use_state,
+    Callback, Html, NodeRef, Properties, UseStateSetter, component, html, use_effect_with,
+    use_memo, use_node_ref, use_state,
 };
 
 use self::choices::{size_and_layout, step_selects, subject_select};
@@ -158,7 +158,12 @@ pub(super) fn Embed(Props { session, run_fragment, prefers_run, on_close }: &Pro
             </div>
             <div class="dialog-foot">
                 { status_line(&status) }
-                <button type="button" class="button primary" disabled={!has_passed} onclick={on_copy}>
+                <button
+                    type="button"
+                    class="button primary"
+                    disabled={!has_passed}
+                    onclick={on_copy}
+                >
                     { "Copy HTML" }
                 </button>
             </div>
