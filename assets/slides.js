@@ -120,11 +120,14 @@
   }
 
   /**
-   * A blacked-out screen or an overview covers a slide. It then keeps its place, but leaves the keys to the deck.
-   * @param {Element} frame
+   * While the screen is blacked out or shows an overview of the deck, a slide keeps its place but leaves the keys to the deck.
+   * @param {HTMLElement} frame
    */
-  function isUncovered(frame) {
+  function takesKeys(frame) {
     const { left, top, width, height } = visiblePart(frame);
+    const isThumbnail = width < frame.offsetWidth / 2 && width < innerWidth / 4;
+    if (isThumbnail) return false;
+
     return [0.2, 0.5, 0.8].some((share) => document.elementFromPoint(left + share * width, top + share * height) === frame);
   }
 
@@ -283,7 +286,7 @@
     if (direction === 0) return passToDeck(press, undefined);
 
     await waitUntil(() => !isDeckMoving(press), MAX_TRANSITION_MS);
-    const slides = refresh().filter((slide) => isUncovered(slide.frame));
+    const slides = refresh().filter((slide) => takesKeys(slide.frame));
     for (const slide of direction > 0 ? slides : slides.toReversed()) {
       if (await step(slide, direction)) return;
     }
@@ -317,7 +320,7 @@
       return;
     }
 
-    if (presses.length === 0 && !isDeckMoving(press) && !refresh().some((slide) => isUncovered(slide.frame))) {
+    if (presses.length === 0 && !isDeckMoving(press) && !refresh().some((slide) => takesKeys(slide.frame))) {
       isGoingBack = directionOf(press) < 0;
       return;
     }
