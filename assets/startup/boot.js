@@ -105,7 +105,8 @@ async function diagnose(url, type) {
 // Without its styles, the app would start but be unreadable.
 async function checkStyles() {
   const hasStyles = () => getComputedStyle(document.documentElement).getPropertyValue("--ground");
-  if (hasStyles()) return;
+  // In a hidden frame, Firefox computes no styles at all.
+  if (hasStyles() || getComputedStyle(document.documentElement).length === 0) return;
 
   // The style sheet may only be slow. A second link to it tells when it has loaded or failed.
   const link = document.querySelector("link[rel=stylesheet]");

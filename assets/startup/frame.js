@@ -112,10 +112,10 @@
   addEventListener("keyup", onKey, { capture: true });
   addEventListener("pointerdown", () => (isTabbing = false), { capture: true });
 
-  // A page without slides.js still shouldn't pay for a slide that's out of sight.
   new IntersectionObserver((entries) => {
-    if (hasDeck) return;
-    isShown = entries.at(-1)?.isIntersecting === true;
+    // A page without slides.js still shouldn't pay for a slide that's out of sight.
+    if (!hasDeck) isShown = entries.at(-1)?.isIntersecting === true;
+    // A deck's message can arrive before the frame has its styles, so the app hears it again now.
     updateApp();
   }).observe(document.documentElement);
 

@@ -132,7 +132,7 @@ impl Runtime {
                 url::take_fragment(kvorum_trace::TRACE_MARK);
             }
             Effect::ReplaceQuery(query) => url::replace_query(&query),
-            Effect::SlideReady => slide::connect(session),
+            Effect::SlideReady => slide::connect(session, self.styles.clone()),
 
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::request(),
