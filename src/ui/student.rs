@@ -10,7 +10,7 @@ use gloo_events::EventListener;
 use kvorum_course::{Record, RecordStorage, RecordUpdate, Records, StorageProblem};
 use yew::{Html, hook, html, use_effect_with};
 
-use crate::browser::{dom, storage};
+use crate::browser::{dom, storage, url};
 use crate::model::run::saving::StorageEvent;
 use crate::model::startup::StorageKey;
 use crate::model::student::StudentEvent;
@@ -52,15 +52,20 @@ impl RecordStorage for BrowserStorage {
 /// Calls `access` with the records, and then reports any problem with the storage. `access` must not
 /// send events, because their effects may need the records too.
 pub(crate) fn with_records<T>(session: &Session, access: impl FnOnce(&mut Records) -> T) -> T {
+    // A slide stores nothing, and nobody's deletion should end its lesson.
+    let is_slide = url::screen().is_slide();
     let (result, problem) = RECORDS.with_borrow_mut(|records| {
         let records = records.get_or_insert_with(|| {
-            follow_deletion_in_other_tabs(session.clone());
+            if !is_slide {
+                follow_deletion_in_other_tabs(session.clone());
+            }
             Records::new(Box::new(BrowserStorage))
         });
         (access(records), records.take_problem())
     });
 
     if let Some(problem) = problem
+        && !is_slide
         && LAST_REPORTED.replace(Some(problem)) != Some(problem)
     {
         session.show_problem(describe(problem));

@@ -8,7 +8,7 @@ use thirtyfour::{By, Key};
 /// `where()` names the section and the step, and `keys` lists the other keys that the deck got.
 const DECK: &str = "const app = arguments[0];
     const frame = query => `<iframe src='${app}?embed=slide&${query}' width=640 height=360></iframe>`;
-    const slides = ['One', frame('logs=1+2/1/1&step=2&to=3'), 'Three', frame('logs=1/1/1&to=2')];
+    const slides = ['One', frame('logs=1/1/1&step=2&to=3'), 'Three', frame('lesson=safety&step=6')];
     document.body.innerHTML = slides.map(html => `<section hidden>${html}</section>`).join('');
 
     let index = 0;
@@ -61,7 +61,7 @@ async fn a_remote_steps_through_the_slides_of_a_plain_page_and_nobody_else_can()
         press_and_expect(page, Key::PageDown, &["2.2"]).await?;
         page.driver().find(By::Css("iframe")).await?.click().await?;
         assert_eq!(page.run_js("return document.activeElement.tagName").await?, "IFRAME");
-        press_and_expect(page, Key::PageDown, &["2.3", "3", "4.1"]).await?;
+        press_and_expect(page, Key::PageDown, &["2.3", "3", "4.6"]).await?;
 
         // The remote's other keys reach the deck too.
         page.driver().find(By::Css("section:last-child iframe")).await?.click().await?;
@@ -72,7 +72,7 @@ async fn a_remote_steps_through_the_slides_of_a_plain_page_and_nobody_else_can()
         let send_commands = "const done = arguments[0];
             const slide = frames[1];
             const other = document.body.appendChild(document.createElement('iframe')).contentWindow;
-            other.eval(`parent.frames[1].postMessage({ kvorum: 'next' }, '*')`);
+            other.eval(`for (const _ of [1, 2, 3]) parent[1].postMessage({ kvorum: 'next' }, '*')`);
             for (const kvorum of ['end', 'hide', 'kill n1']) slide.postMessage({ kvorum }, '*');
             addEventListener('message', ({ data }) => data.kvorum === 'stepped' && done(data));
             slide.postMessage({ kvorum: 'back' }, '*');";
@@ -85,6 +85,8 @@ async fn a_remote_steps_through_the_slides_of_a_plain_page_and_nobody_else_can()
         press_and_expect(page, Key::PageUp, &["1"]).await?;
 
         assert_eq!(page.run_js("return localStorage.length + sessionStorage.length").await?, 0);
+        let lesson_text = page.run_js("return frames[1].document.body.textContent").await?;
+        assert!(!lesson_text.to_string().contains("storage"), "{lesson_text}");
         Ok(())
     };
     Window::LAPTOP.with_site(scenario).await
