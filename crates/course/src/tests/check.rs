@@ -21,11 +21,11 @@ fn syntax_errors_and_errors_in_running_are_reported_together() {
          #show client Adda, key colour\n\
          client Ada set color blue\n\
          #predcit What does Ada read?\n\
-         #choice Blue :: answer value blue\n\
+         #choice Blue :: answer valeu blue\n\
          #choice Anything :: holds\n\
          as Ada get color\n\
          #: A node restarts.\n\
-         #show leese\n\
+         #show leese, n7\n\
          restart n1\n",
     );
 
@@ -35,7 +35,9 @@ fn syntax_errors_and_errors_in_running_are_reported_together() {
         line 10, column 12: expected one of `add`, `rename`, `remove`, `pause`, `resume`, `kill`, `restart`, `cut`, `beside`, `mend`, `increment`, `lock`, `write`, `unlock`, `watch`, `transfer`, `stop`, found `set`; did you mean `as Ada set color blue`?
         line 11, column 1: expected a lesson directive (a comment needs a space after `#`), found `#predcit`; did you mean `#predict`?
         line 11: choices 1 and 2 are true at the end of the step, but only one may be
+        line 12, column 24: expected `ok`, `not-found`, `mismatch`, `none` or `value` and a value, found `valeu`; did you mean `answer value blue`?
         line 16, column 7: expected a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, `clients`, `key`, `keys`, `lease`, `members`, `progress`, `history`, or `basics`, found `leese`; did you mean `lease`?
+        line 16: the cluster never has a node n7 (this may be a result of another mistake)
         line 17: `restart n1` can't be run: n1 is already running"#]].assert_eq(&report);
 }
 
