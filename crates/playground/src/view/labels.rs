@@ -51,6 +51,11 @@ pub fn command_label(command: &Command) -> String {
     let conditions = match txn.conditions() {
         [] => return changes,
         _ if takes_lock(txn) => return changes,
+        _ if let Some((lock, token)) = fence(txn)
+            && command.change_to(lock).is_none() =>
+        {
+            format!("{} is {}", key_label(lock), expected_label(&Expected::Revision(token)))
+        }
         [only] if txn.changes().len() == 1 && is_changed(only) => {
             format!("it's {}", expected_label(&only.expected))
         }
@@ -92,6 +97,20 @@ pub(crate) fn takes_lock(txn: &Txn) -> bool {
     condition.key == change.key
         && condition.expected == Expected::Revision(Revision::MISSING)
         && change.ttl.is_some()
+}
+
+/// The key and the revision that a write requires, if that's all it requires. The example clients
+/// also check their lock's value, which the revision already implies.
+pub(crate) fn fence(txn: &Txn) -> Option<(&Key, Revision)> {
+    let (first, others) = txn.conditions().split_first()?;
+    let Expected::Revision(token) = first.expected else { return None };
+
+    let is_implied = |it: &Condition| {
+        it.key == first.key
+            && token != Revision::MISSING
+            && matches!(it.expected, Expected::Value(_))
+    };
+    others.iter().all(is_implied).then_some((&first.key, token))
 }
 
 /// Why a command changed nothing, in the words that go beside its condition.

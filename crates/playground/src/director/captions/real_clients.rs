@@ -5,8 +5,11 @@
 //! Other requests get their ordinary captions. The picture keeps up with the program while a
 //! caption is being read, so the captions about responses are in the past tense.
 
+use std::collections::VecDeque;
+
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::Duration;
-use kvorum_raft::store::{ClientId, Command, Expected, Key, Outcome, Request, Revision, Value};
+use kvorum_raft::store::{ClientId, Command, Key, Outcome, Request, Revision, Value};
 use kvorum_sim::cluster::{Answer, Cluster, Operation};
 
 use super::clients::{beat, describe_fenced_write, describe_loss, describe_taking};
@@ -16,11 +19,14 @@ use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind};
 use crate::director::queries::clients::{committed_store, find_entry, revision_of_entry};
 use crate::history::{RealClients, committed_request};
-use crate::view::labels::takes_lock;
+use crate::view::labels::{fence, takes_lock};
 use crate::view::{code, name_in_sentence};
 
 /// A key with a long lifetime isn't said to be running out until this little of it is left.
 const MAX_DRAINING_TIME: Duration = Duration::from_secs(30);
+
+/// How many sightings of a taken lock to remember.
+const MAX_SIGHTINGS: usize = 16;
 
 /// The way in which a request uses a lock.
 #[derive(Clone, Copy)]
@@ -33,7 +39,8 @@ enum LockUse<'a> {
 }
 
 impl<'a> LockUse<'a> {
-    fn of(cluster: &Cluster, command: &'a Command) -> Option<Self> {
+    /// `own_lock` is the lock that the command's sender is known to have taken.
+    fn of(cluster: &Cluster, command: &'a Command, own_lock: Option<&Key>) -> Option<Self> {
         if let Command::Renew { key, revision } = command {
             return Some(Self::Renew(key, *revision));
         }
@@ -42,12 +49,17 @@ impl<'a> LockUse<'a> {
             return Some(Self::Take(command.key()));
         }
 
-        let ([condition], [change]) = (txn.conditions(), txn.changes()) else { return None };
-        let Expected::Revision(token) = condition.expected else { return None };
-        if !is_token(cluster, &condition.key, token) {
+        // The example clients release a lock by its value rather than by its token.
+        let [change] = txn.changes() else { return None };
+        if change.value.is_none() && own_lock == Some(&change.key) {
+            return Some(Self::Release(&change.key));
+        }
+
+        let (lock, token) = fence(txn)?;
+        if !is_token(cluster, lock, token) {
             return None;
         }
-        match (&change.value, change.key == condition.key) {
+        match (&change.value, change.key == *lock) {
             (None, true) => Some(Self::Release(&change.key)),
             (Some(value), false) => Some(Self::Write(token, &change.key, value)),
             (None, false) | (Some(_), true) => None,
@@ -70,6 +82,10 @@ fn is_token(cluster: &Cluster, key: &Key, revision: Revision) -> bool {
 #[derive(Debug, Default)]
 pub(super) struct RealLocks {
     expired: Option<(Key, ClientId, String)>,
+    /// The lock that each program took last.
+    taken: Vec<(ClientId, Key)>,
+    /// The programs that have been said to find a lock taken, each with that lock's revision.
+    sightings: VecDeque<(ClientId, Revision)>,
 }
 
 impl RealLocks {
@@ -113,8 +129,10 @@ impl RealLocks {
         let Response { id, client, operation, answer, .. } = *response;
         let entry = outcomes.applied_entry(id);
 
+        let own_lock = self.taken.iter().find(|(taker, _)| *taker == client).map(|(_, key)| key);
+        let lock_use = operation.command().and_then(|it| LockUse::of(cluster, it, own_lock));
         if let Answer::Outcome(outcome) = answer
-            && let Some(lock_use) = operation.command().and_then(|it| LockUse::of(cluster, it))
+            && let Some(lock_use) = lock_use
         {
             let revision = revision_of_entry(cluster, entry?.index);
             let (kind, text) = match outcome {
@@ -138,6 +156,12 @@ impl RealLocks {
             let value = value.as_ref()?;
             let stored = committed_store(cluster)?.stored(key);
             if let Some(lock) = stored.filter(|it| it.lifetime.is_some() && it.value == *value) {
+                // A waiting program looks again whenever its watch times out, which isn't news.
+                if self.sightings.contains(&(client, lock.revision)) {
+                    return None;
+                }
+                push_bounded(&mut self.sightings, (client, lock.revision), MAX_SIGHTINGS);
+
                 let text = describe_holder(real_clients, response, key, lock.revision)?;
                 return Some(beat(BeatKind::Lock, client, text));
             }
@@ -159,6 +183,9 @@ impl RealLocks {
     ) -> Option<(BeatKind, String)> {
         Some(match lock_use {
             LockUse::Take(lock) => {
+                self.taken.retain(|(taker, _)| taker != client);
+                self.taken.push((*client, lock.clone()));
+
                 let text = match self.expired.take_if(|(key, ..)| key == lock) {
                     Some((_, loser, loser_name)) if loser != *client => format!(
                         "{name} took over {} from {loser_name}. The new token is #{revision}.",
