@@ -290,7 +290,7 @@ impl AppState {
     /// [`Event::Start`](super::Event::Start).
     pub(crate) fn new(mut startup: StartupContext) -> Self {
         let screen = Screen::from_query(&startup.query);
-        // The page around an embed chooses what it shows, so it must never reach a server's cluster.
+        // The page around an embed chooses what it shows, so it must never reach a live store.
         if screen.embed.is_some() {
             startup.role = Role::Alone;
         }

@@ -7,7 +7,8 @@ use thirtyfour::{By, Key};
 /// Builds a deck that shows one section at a time, and that has the app's URL as its argument.
 /// `where()` names the section and the step, and `keys` lists the other keys that the deck got.
 const DECK: &str = "const app = arguments[0];
-    const frame = query => `<iframe src='${app}?embed=slide&${query}' width=640 height=360></iframe>`;
+    const frame = query =>
+        `<iframe src='${app}?embed=slide&${query}' width=640 height=360></iframe>`;
     const slides = ['One', frame('logs=1/1/1&step=2&to=3'), 'Three', frame('lesson=safety&step=6')];
     document.body.innerHTML = slides.map(html => `<section hidden>${html}</section>`).join('');
 
