@@ -155,8 +155,10 @@ fn id_of(name: &str) -> ClientId {
     ClientId::named(100 - position as u32).expect("a client")
 }
 
-fn write_report(token: u64, text: &str) -> String {
-    let condition = format!(r#"{{"key":"lock","revision":{token}}}"#);
+/// The request that `Lock.set` makes in the example clients.
+fn write_report(holder: &str, token: u64, text: &str) -> String {
+    let condition =
+        format!(r#"{{"key":"lock","revision":{token}}},{{"key":"lock","value":"{holder}"}}"#);
     format!(r#"txn?json={{"if":[{condition}],"set":[{{"key":"report","value":"{text}"}}]}}"#)
 }
 
@@ -167,7 +169,7 @@ fn the_captions_tell_of_an_expiry_a_takeover_and_a_late_write() {
     // Ada takes the lock, works for a while, and freezes.
     shop.ask("Ada", "get?key=lock");
     let token = shop.ask("Ada", "set?key=lock&value=@Ada-9f4b&ttl=5s&revision=0");
-    shop.ask("Ada", &write_report(token, "draft"));
+    shop.ask("Ada", &write_report("@Ada-9f4b", token, "draft"));
     let mut renewed_at = token;
     for _ in 0..5 {
         shop.watch(1);
@@ -184,13 +186,22 @@ fn the_captions_tell_of_an_expiry_a_takeover_and_a_late_write() {
     shop.ask("Cy", "get?key=lock");
     let new_token = shop.ask("Bob", "set?key=lock&value=@Bob-1bf8&ttl=5s&revision=0");
     shop.ask("Cy", "set?key=lock&value=@Cy-77aa&ttl=5s&revision=0");
-    shop.ask("Bob", &write_report(new_token, "final"));
+    shop.ask("Bob", &write_report("@Bob-1bf8", new_token, "final"));
     shop.watch(9);
 
-    shop.ask("Ada", &write_report(token, "old"));
-    shop.ask("Ada", &format!("delete?key=lock&revision={token}"));
+    shop.ask("Ada", &write_report("@Ada-9f4b", token, "old"));
+    shop.ask("Ada", "delete?key=lock&expected=@Ada-9f4b");
     shop.ask("Ada", "get?key=lock");
     shop.watch(7);
+
+    shop.ask("Bob", &write_report("@Bob-1bf8", new_token, "more"));
+    shop.watch(4);
+
+    // Looking again is no news, but a release is.
+    shop.ask("Ada", "get?key=lock");
+    shop.watch(4);
+    shop.ask("Bob", "delete?key=lock&expected=@Bob-1bf8");
+    shop.watch(4);
 
     expect![[r#"
         Ada took `lock`. The index of that entry, #3, is the token.
@@ -201,6 +212,8 @@ fn the_captions_tell_of_an_expiry_a_takeover_and_a_late_write() {
         Bob wrote `report = final`, and the store accepted the token.
         Ada's write carried the old token #3, so the store rejected it and left `report` alone.
         Ada found `lock` held by Bob.
+        Bob wrote `report = more`, and the store accepted the token.
+        Bob released `lock`.
     "#]]
     .assert_eq(&(shop.captions[1..].join("\n") + "\n"));
 }
