@@ -180,6 +180,16 @@ fn the_second_step_of_two_leaders_ends_with_two_leaders() {
 }
 
 #[test]
+fn a_step_ends_with_the_caption_of_its_outcome() {
+    let mut world = open("demonstration=lost-write");
+
+    world.send(End);
+
+    let caption = &world.state.playground.director().beat().unwrap().text;
+    assert!(caption.contains("Lima"), "{caption}");
+}
+
+#[test]
 fn content_that_cannot_be_shown_gets_a_notice_and_leaves_the_keys_to_the_deck() {
     for query in ["demonstration=no-such", "demonstration=two-leaders&nodes=1", "lesson=no-such"] {
         let state = open(query).state;
@@ -194,7 +204,7 @@ fn each_step_of_a_run_plays_one_action_and_pauses_before_the_next() {
     let (mut world, recording) = open_run("step=2&to=3");
     assert_eq!(demonstrations::step_count(&recording), 4);
 
-    (0..200).for_each(|_| world.tick());
+    (0..2_000).for_each(|_| world.tick());
 
     let playground = &world.state.playground;
     assert!(!playground.is_playing());

@@ -290,6 +290,11 @@ impl Director {
         self.previous = None;
     }
 
+    /// Whether any captions are waiting for their turn.
+    pub(crate) fn has_queued_beats(&self) -> bool {
+        !self.queue.is_empty()
+    }
+
     /// Whether the director is in the middle of narrating something, such as an election or a
     /// request.
     pub(crate) fn is_narrating(&self) -> bool {

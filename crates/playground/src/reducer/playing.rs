@@ -139,7 +139,8 @@ impl Playground {
             if let Some(stop_at) = self.time_of_imminent_stop() {
                 let (history, playback) = self.context.run.history_and_playback();
                 history.advance_clock(playback, until.min(stop_at));
-                if until >= stop_at {
+                // Pausing freezes the caption, so the clock waits here for the step's last one.
+                if until >= stop_at && !self.director.has_queued_beats() {
                     self.context.stop = None;
                     self.set_playing(false);
                     self.revision += 1;
