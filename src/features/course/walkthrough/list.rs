@@ -1,4 +1,4 @@
-//! The two sections of the *Lessons* dialog that list the saved walkthroughs and create new ones.
+//! The two sections of the *Lessons* dialog that list the saved lessons and create new ones.
 
 use std::rc::Rc;
 
@@ -13,6 +13,7 @@ use crate::features::course::contents::ItemButton;
 use crate::features::course::walkthrough::stored;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::ui::session::Session;
+use crate::ui::widgets::dialog::menu_item;
 
 /// A thumbnail shows an early step, because running a long walkthrough would hold up the list.
 const MAX_THUMBNAIL_STEPS: usize = 3;
@@ -155,17 +156,4 @@ fn copyable_lessons() -> Vec<(String, String)> {
     let built_in =
         LESSONS.iter().map(|lesson| (lesson.title().to_string(), lesson.text.to_string()));
     linked.into_iter().chain(built_in).collect()
-}
-
-fn menu_item(
-    label: &'static str,
-    description: &'static str,
-    onclick: Callback<MouseEvent>,
-) -> Html {
-    html! {
-        <button type="button" class="menu-item" aria-description={description} {onclick}>
-            { label }
-            <small aria-hidden="true">{ description }</small>
-        </button>
-    }
 }
