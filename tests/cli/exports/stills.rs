@@ -66,6 +66,8 @@ fn the_still_of_a_split_vote_has_two_candidates_and_no_leader() {
 fn a_still_shows_what_its_step_is_about() {
     for (name, subject) in [
         ("log-matching-01", "prevLogIndex 1, prevLogTerm 1"),
+        // This picture has no room for the fields, so they're beside the dots.
+        ("one-write-08", "leaderCommit 2"),
         ("log-matching-05", "next 4, match 3"),
         ("linearizability-02", "c2: set Lima"),
         ("locks-04", "No longer true"),

@@ -1,10 +1,12 @@
 //! Draws the band below a still's picture: a caption, a question, or an answer, and the steps' dots.
 
-use super::text::{baseline, draw_paragraph};
+use super::text::{baseline, draw_fitted, draw_paragraph};
 use super::{Step, Text};
-use crate::drawing::svg::{Svg, TextStyle};
+use crate::drawing::svg::{Span, Svg, TextStyle};
 use crate::geometry::layout::Rect;
 use crate::geometry::slide::{Band, Choices, SIZE, wrap};
+
+const DOTS_MIDDLE: f64 = SIZE.1 - Band::DOTS_HEIGHT / 2.0;
 
 /// A band's text, fitted to its size.
 pub(super) struct Content<'a> {
@@ -51,7 +53,8 @@ impl<'a> Content<'a> {
         self.paragraph.replace('`', "")
     }
 
-    pub(super) fn draw(&self, svg: &mut Svg) {
+    /// Draws the band, with a step's `remark` beside its dots.
+    pub(super) fn draw(&self, svg: &mut Svg, remark: Option<String>) {
         if self.is_empty() {
             return;
         }
@@ -78,7 +81,10 @@ impl<'a> Content<'a> {
             self.draw_choice(svg, index, choices_top);
         }
         if let Some(step) = self.step {
-            draw_dots(svg, step);
+            let dots_end = draw_dots(svg, step);
+            if let Some(remark) = remark {
+                draw_remark(svg, remark, dots_end);
+            }
         }
     }
 
@@ -115,7 +121,8 @@ impl<'a> Content<'a> {
 }
 
 /// Draws a dot for each step, filled up to the current one. A long lesson gets smaller dots.
-fn draw_dots(svg: &mut Svg, Step { number, count }: Step) {
+/// Returns the x coordinate where they end.
+fn draw_dots(svg: &mut Svg, Step { number, count }: Step) -> f64 {
     let usual_pitch = Band::DOT_SIZE + Band::DOT_GAP;
     let pitch = usual_pitch.min(Band::TEXT_WIDTH / count as f64);
     let radius = (Band::DOT_SIZE * pitch / usual_pitch).round() / 2.0;
@@ -123,6 +130,17 @@ fn draw_dots(svg: &mut Svg, Step { number, count }: Step) {
     for index in 0..count {
         let color = svg.colors.get(if index < number { "ink" } else { "line" });
         let x = Band::MARGIN + radius + index as f64 * pitch;
-        svg.circle((x, SIZE.1 - Band::DOTS_HEIGHT / 2.0), radius, &format!("fill=\"{color}\""));
+        svg.circle((x, DOTS_MIDDLE), radius, &format!("fill=\"{color}\""));
     }
+    Band::MARGIN + count as f64 * pitch
+}
+
+fn draw_remark(svg: &mut Svg, remark: String, dots_end: f64) {
+    const STYLE: TextStyle = TextStyle::sans(16.0);
+    const GAP: f64 = 10.0;
+
+    let left = dots_end + GAP;
+    let span = Span::new(remark, STYLE, svg.colors.get("ink-soft"));
+    let max_width = (SIZE.0 - Band::MARGIN - left).max(1.0);
+    draw_fitted(svg, (left, baseline(DOTS_MIDDLE, STYLE.size)), vec![span], max_width);
 }

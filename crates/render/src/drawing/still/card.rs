@@ -225,7 +225,7 @@ fn draw_key(svg: &mut Svg, card: &Card, row: &KeyRow, place: &Rect, font_size: f
         Some(value) => Span::new(value, style.bold(), ink),
         // Don't report a key as missing when its first value is already on the way.
         None if !shows_value => Span::new("", style, faint),
-        None => Span::new(row.absence.label(), style, faint),
+        None => Span::new(format!("({})", row.absence.label()), style, faint),
     };
     let key = Span::new(format!("{} ", row.shown_key()), style, faint);
     draw_fitted(svg, (place.left(), y), vec![key, value], width);

@@ -91,8 +91,9 @@ fn draw_box(svg: &mut Svg, place: &Rect, lines: Vec<Vec<Span>>) {
 }
 
 pub(super) fn draw_cards(svg: &mut Svg, view: &View, layout: &Layout, subject: &Subject) {
+    // A badge on a card's lower edge has to cover the card below it.
     let cards = view.clients.iter().zip(layout.client_row.cards());
-    for (position, (client, place)) in cards.enumerate() {
+    for (position, (client, place)) in cards.enumerate().rev() {
         if subject.clients.contains(&client.id) {
             let halo = Rect { width: place.width + 7.0, height: place.height + 7.0, ..*place };
             let paint = format!("fill=\"{}\" fill-opacity=\"0.2\"", svg.colors.get("accent"));

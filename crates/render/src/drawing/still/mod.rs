@@ -163,8 +163,8 @@ impl Still {
         let band = band::Content::new(&self.text, self.step);
 
         let mut svg = Svg::with_colors(SIZE, &band.plain_text(), colors);
-        picture::draw(&mut svg, self, band.picture_size());
-        band.draw(&mut svg);
+        let fields = picture::draw(&mut svg, self, band.picture_size());
+        band.draw(&mut svg, fields);
         svg.finish()
     }
 }

@@ -27,12 +27,14 @@ use crate::geometry::operations::{known_span, with_room_for_labels};
 use crate::geometry::sides;
 use crate::geometry::slide::{CardRows, SlideNeeds, log_columns_for, picture_layout};
 
-/// Draws a picture of this size from the image's origin.
-pub(super) fn draw(svg: &mut Svg, still: &Still, size: (f64, f64)) {
-    match &still.history {
-        Some(history) => draw_history(svg, history, size),
-        None => Cluster::new(still, size).draw(svg),
+/// Draws a picture of this size from the image's origin. Returns the fields of the message that the
+/// step is about, if the picture has no room for them.
+pub(super) fn draw(svg: &mut Svg, still: &Still, size: (f64, f64)) -> Option<String> {
+    if let Some(history) = &still.history {
+        draw_history(svg, history, size);
+        return None;
     }
+    Cluster::new(still, size).draw(svg)
 }
 
 /// Draws the *Clients* view as large as fits.
@@ -100,7 +102,8 @@ impl<'a> Cluster<'a> {
         Self { still, nodes, notes, requests, layout: apart.unwrap_or(together), is_apart }
     }
 
-    fn draw(&self, svg: &mut Svg) {
+    /// Returns the text of a callout that has no room.
+    fn draw(&self, svg: &mut Svg) -> Option<String> {
         let Self { still, nodes, layout, is_apart, .. } = self;
         let Still { view, facts, subject, .. } = still;
 
@@ -138,6 +141,9 @@ impl<'a> Cluster<'a> {
         for message in &flying {
             draw_callout(svg, message);
         }
+
+        let callout = flying.iter().find_map(|message| message.callout.as_ref())?;
+        if callout.place.is_some() { None } else { Some(callout.lines.join(" · ")) }
     }
 
     fn draw_cards(&self, svg: &mut Svg) {
