@@ -8,7 +8,9 @@ use kvorum_script::recording::{Recording, RunPosition};
 use kvorum_sim::cluster::Action;
 
 use super::{StartError, next_step, start};
-use crate::director::{Demonstration, Guidance, Suggestion, majority_exists, working_leader};
+use crate::director::{
+    Demonstration, Guidance, Suggestion, majority_exists, narrated_requests, working_leader,
+};
 use crate::view::Spot;
 use crate::{Input, Playground, Problem, Speed, story};
 
@@ -135,12 +137,14 @@ fn play_until_settled(playground: &mut Playground) -> Result<(), StartError> {
 
 /// Whether the latest actions have played out, and the captions have said so.
 fn is_settled(playground: &Playground) -> bool {
-    if next_step(playground) == Some(Guidance::Watch) {
+    // No caption covers the time in which a response travels back to its client.
+    let cluster = playground.cluster();
+    let has_request = narrated_requests(cluster, playground.scene().real_clients).next().is_some();
+    if has_request || next_step(playground) == Some(Guidance::Watch) {
         return false;
     }
 
     // Without a majority, the elections and their captions never end.
-    let cluster = playground.cluster();
     !majority_exists(cluster)
         || (working_leader(cluster).is_some() && !playground.director.is_narrating())
 }
