@@ -49,8 +49,6 @@ pub(crate) enum Message {
     Feed,
     /// The app's state has changed, which calls for both a refresh and a feed.
     Changed,
-    /// Like `Changed`, except that another run has replaced the previous one.
-    NewRun,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
@@ -140,7 +138,7 @@ impl Component for App {
         match message {
             Message::Refresh => self.refresh(),
             Message::Feed => self.publish_new_events(),
-            Message::Changed | Message::NewRun => {
+            Message::Changed => {
                 self.refresh();
                 self.publish_new_events();
             }

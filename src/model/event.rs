@@ -192,7 +192,7 @@ pub(crate) enum Effect {
     Render,
     /// Tells a form why the input in its [`Event::Try`] was rejected.
     Refused(String),
-    /// A different run is on screen, so any messages about the previous one are out of date.
+    /// A different run is on screen, so the view and the event log are both out of date.
     NewRun,
     /// Focuses the element that matches this selector, once it has been rendered.
     Focus(String),

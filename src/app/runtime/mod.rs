@@ -115,7 +115,7 @@ impl Runtime {
             }
             // The session has already returned the reason to whoever sent the input.
             Effect::Refused(_) => {}
-            Effect::NewRun => self.app.send_message(Message::NewRun),
+            Effect::NewRun => self.app.send_message(Message::Changed),
 
             Effect::Focus(selector) => focus::set_when_rendered(selector),
             Effect::EnterGuide => history::enter_lesson(),
