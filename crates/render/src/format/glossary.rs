@@ -345,9 +345,9 @@ pub const GLOSSARY: &[Entry] = &[
     entry(
         "revision",
         &["revisions"],
-        "A key's revision is a number that rises with each write to it, or 0 if the key is \
-         missing. It's the index of that write's log entry, unless the store was restored from a \
-         backup. It's like mod_revision in etcd and ModifyIndex in Consul.",
+        "A key's revision rises with each write to it, and is 0 if the key is missing. It's the \
+         write's log index, unless the store was restored. It's like mod_revision in etcd and \
+         ModifyIndex in Consul.",
     ),
     entry(
         "RPC",
