@@ -84,7 +84,7 @@ pub(in crate::model) struct Upcoming {
 /// A lesson or challenge that can't start yet.
 pub(in crate::model) enum PendingStart {
     /// A lesson that's waiting for the JavaScript engine to load.
-    Lesson { lesson: Lesson, step: usize, keeps_drawers: bool },
+    Lesson { lesson: Box<Lesson>, step: usize, keeps_drawers: bool },
     /// A challenge whose setup is still running.
     Challenge(Box<Preparation>),
 }

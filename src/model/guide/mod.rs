@@ -400,7 +400,7 @@ impl AppState {
         // A lesson that runs a program has to wait for the JavaScript engine.
         if self.programs.engine() != LoadState::Loaded && lesson.has_program() {
             self.upcoming.next =
-                Some(Box::new(PendingStart::Lesson { lesson, step, keeps_drawers }));
+                Some(Box::new(PendingStart::Lesson { lesson: lesson.into(), step, keeps_drawers }));
             return self.await_engine_for_lesson();
         }
 

@@ -215,7 +215,7 @@ impl AppState {
             self.take_waiting_lesson()
         {
             self.notice = None;
-            self.begin_lesson(lesson, step, keeps_drawers);
+            self.begin_lesson(*lesson, step, keeps_drawers);
         }
     }
 
