@@ -409,6 +409,7 @@ fn a_worksheet_hides_the_caption_after_a_prediction() {
     // If the step only waits, its caption is about the outcome, so it goes in the answer key.
     assert_eq!(worksheet_captions("n1 is down", "wait 1s"), (Some("Next.".to_string()), vec![]));
 
-    // The caption of another action doesn't belong there.
-    assert_eq!(worksheet_captions("n1 is down", "kill n3"), (None, vec![]));
+    // The caption of another action doesn't belong there, but the next question needs its events.
+    let recap = "n3 is killed and loses everything that wasn't saved to disk.".to_string();
+    assert_eq!(worksheet_captions("n1 is down", "kill n3"), (None, vec![recap]));
 }
