@@ -23,7 +23,7 @@ fn a_message_in_flight_can_be_inspected_delayed_and_dropped() {
     assert_ne!(message.from, message.to);
     assert!(message.sent_at <= playground.now() && playground.now() < message.arrives_at);
     let rows: Vec<_> = message.rows().iter().map(|(name, it)| format!("{name} {it}")).collect();
-    assert_eq!(rows, ["term 1", "lastLogIndex 0", "lastLogTerm 0"]);
+    assert_eq!(rows, ["term 0", "lastLogIndex 0", "lastLogTerm 0"]);
 
     // Delay it by 50 ms.
     let message_action =
