@@ -361,10 +361,14 @@ mod tests {
         let table = students_with_notes(&Gradebook::new(&rows, &[], None, &PointValues::default()));
 
         expect![[r#"
-            student   id   passed  hints
-            Alex Kim  101  1 of 1  0
-            Alex Kim  102  1 of 1  0
+            student   id   hints
+            Alex Kim  101  0
+                passed: one-term-two-leaders
+            Alex Kim  102  0
+                passed: one-term-two-leaders
                 one-term-two-leaders: the same run as a.txt
+
+            For totals and points, add --assignment, which says which tasks were due.
         "#]]
         .assert_eq(&table);
     }
