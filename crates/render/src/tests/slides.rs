@@ -4,6 +4,7 @@ use kvorum_course::{Entry, LESSONS, Lesson, LessonStep, LessonTranscript, REMEDI
 use kvorum_playground::director::Demonstration;
 use kvorum_playground::view::{NodeView, StoryMove, Subject, View};
 use kvorum_playground::{Input, Playground, demonstrations};
+use test_support::sweep;
 
 use crate::content::log_marks::MarkSources;
 use crate::content::log_table::{TableLayout, TableSpace};
@@ -101,13 +102,11 @@ fn the_subject_of_every_lessons_step_has_room_on_a_slide() {
 }
 
 #[test]
-#[ignore = "thorough"]
 fn the_subject_of_every_storys_step_has_room_on_a_slide() {
-    assert_subjects_have_room(STORIES);
-    assert_subjects_have_room(REMEDIES);
+    assert_subjects_have_room(sweep::sample(10, STORIES.iter().chain(REMEDIES)));
 }
 
-fn assert_subjects_have_room(entries: &[Entry]) {
+fn assert_subjects_have_room<'a>(entries: impl IntoIterator<Item = &'a Entry>) {
     let mut found = Vec::new();
     for entry in entries {
         // A program needs an engine, so only the browser's test covers those lessons.
