@@ -146,19 +146,7 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
                 let files: Vec<_> =
                     names.iter().map(|it| folder.join(it).display().to_string()).collect();
 
-                // Get the expected rows from `kvorum grade`.
-                let output = binary::command(&["grade", "--json", "--students"])
-                    .args(names)
-                    .current_dir(&folder)
-                    .output()?;
-                let row = |it: &Value| {
-                    let marks = it["tasks"].as_object().expect("tasks").values();
-                    let passed =
-                        marks.filter_map(Value::as_str).filter(|it| it.starts_with("passed"));
-                    json!([it["name"], passed.count(), it["unreadable"][0].is_string()])
-                };
-                let expected: Value =
-                    serde_json::from_slice::<Vec<Value>>(&output.stdout)?.iter().map(row).collect();
+                let expected = cli_student_rows(&folder, names);
 
                 // The small sweep alternates between the file picker and drag and drop.
                 let ways = if index % 2 == 0 {
@@ -189,6 +177,21 @@ async fn messy_downloads_get_the_same_grades_in_the_app_as_from_kvorum_grade() -
             Ok(())
         })
         .await
+}
+
+/// Returns each student's name, their number of passed tasks, and whether a submission of theirs is
+/// unreadable, according to `kvorum grade`.
+fn cli_student_rows(folder: &Path, files: &[&str]) -> Value {
+    let mut command = binary::command(&["grade", "--json", "--students"]);
+    let output = command.args(files).current_dir(folder).output().expect("kvorum runs");
+    let students: Vec<Value> = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+
+    let row = |student: &Value| {
+        let marks = student["tasks"].as_object().expect("tasks").values();
+        let passed = marks.filter_map(Value::as_str).filter(|it| it.starts_with("passed"));
+        json!([student["name"], passed.count(), student["unreadable"][0].is_string()])
+    };
+    students.iter().map(row).collect()
 }
 
 /// Runs `kvorum grade` on a link or a file, and returns one JSON row for each submission.
