@@ -22,7 +22,7 @@ pub struct Worksheet {
 
 #[derive(Debug)]
 pub struct WorksheetQuestion {
-    /// What happens in the steps that lead up to the question, one paragraph for each.
+    /// A paragraph about each step that leads up to the question.
     pub before: Vec<String>,
     /// The cluster at the time of the question.
     pub view: View,

@@ -63,7 +63,7 @@ impl Command {
     }
 }
 
-/// Who sends a request.
+/// The client that sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sender {
     /// One of the user's own clients, or a numbered one such as `c2`.

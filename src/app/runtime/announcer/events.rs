@@ -8,7 +8,7 @@ use kvorum_render::format::sentences::abridged;
 
 use crate::model::AppState;
 
-/// What has happened in the cluster since the last reading.
+/// The cluster's events since the announcer last checked.
 #[derive(Default)]
 pub(super) struct News {
     /// Whether another cluster has replaced the previous one.

@@ -67,7 +67,7 @@ pub struct Step {
     pub count: usize,
 }
 
-/// What a still says below its picture. Code is between backticks.
+/// The text below a still's picture. Code is between backticks.
 #[derive(Clone, Debug)]
 enum Text {
     Caption(String),

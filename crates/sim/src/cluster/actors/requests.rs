@@ -26,7 +26,7 @@ impl Cluster {
         if let Some(actor) = self.actor_mut(id) {
             actor.requests.push(request);
             actor.forget_last_response();
-            // What an earlier routine concluded would seem to be about this request.
+            // A belief left over from a routine would look like this request's result.
             if !matches!(actor.belief, Belief::Holds { .. }) {
                 actor.belief = Belief::Nothing;
             }
@@ -71,7 +71,7 @@ impl Actor {
     }
 }
 
-/// What an actor believes after `response`, or `None` if that has told it nothing about a hold.
+/// Returns an actor's new belief, or `None` if `response` says nothing about holding a key.
 fn belief_after(belief: &Belief, response: &Response) -> Option<Belief> {
     let has_succeeded =
         matches!(response.answer, Answer::Outcome(Outcome::Written | Outcome::Deleted));

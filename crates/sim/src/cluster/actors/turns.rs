@@ -203,7 +203,7 @@ impl Cluster {
             let answer = pending.request_trace.operation.timeout_answer();
             let wrote = pending.write_id();
 
-            // Whoever asked for a single request may be waiting for it to end.
+            // A script may be waiting for a request that it sent with `as NAME`.
             if let Some((trace, _)) = self.clients.finish(self.env.now, request, answer.clone())
                 && trace.is_by_hand()
                 && !self.env.is_quiet

@@ -318,7 +318,7 @@ impl RequestTrace {
         self.client.is_by_hand() || self.actor_name.is_some()
     }
 
-    /// What a script calls the client, such as `Ada` or `c2`.
+    /// The client's name in a script, such as `Ada` or `c2`.
     pub fn client_name(&self) -> String {
         client_name(&self.client, self.actor_name.as_ref()).to_string()
     }

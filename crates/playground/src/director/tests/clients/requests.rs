@@ -1,4 +1,4 @@
-//! What the viewer sees of the single requests that clients with cards are told to send.
+//! Tests how cards and captions show a request that's sent with `as NAME`.
 
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
@@ -21,7 +21,7 @@ fn viewer() -> Viewer {
     viewer
 }
 
-/// What Ada's card says she believes, and what it says about her request.
+/// Runs `script`, and returns the belief and the request on Ada's card.
 fn card(script: &str) -> String {
     let card = after(script).view().clients.remove(0);
     let belief = card.belief.map(|it| format!("{}{} | ", it.lead, it.text)).unwrap_or_default();
