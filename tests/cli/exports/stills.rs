@@ -180,6 +180,29 @@ fn the_command_prints_a_single_still_of_any_source() {
 }
 
 #[test]
+fn an_answer_repeats_its_question() {
+    let folder = Folder::with_files(&[]);
+
+    folder.stdout("export stills safety --steps 3 --into out", 0);
+
+    let answer = words(&folder.read("out/safety-03b-answer.svg"));
+    assert_contains_all(&answer, &["Can it win term 3?", "Yes, with votes", "only needs"]);
+}
+
+#[test]
+fn a_question_that_does_not_fit_leaves_the_room_to_its_answer() {
+    let question = "Can it win term 3?";
+    let lesson = Entry::named("safety").unwrap().text;
+    let lesson = lesson.replace(question, &format!("{}{question}", "How many more? ".repeat(31)));
+
+    let answer = stills_of(&lesson).into_iter().find(|it| it.file_stem("") == "-03b-answer");
+
+    let answer = words(&answer.unwrap().to_svg(Theme::Light));
+    assert_contains_all(&answer, &["Yes, with votes", "only needs"]);
+    assert!(!answer.contains("How many more"), "{answer}");
+}
+
+#[test]
 fn the_command_explains_what_it_cannot_export() {
     let folder = Folder::with_files(&[("own", OWN_LESSON), ("run", "cluster 3 seed 1")]);
     let error = |arguments| folder.stdout_and_stderr(&format!("export {arguments}"), 2).1;

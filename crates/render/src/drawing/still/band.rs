@@ -1,16 +1,28 @@
 //! Draws the band below a still's picture: a caption, a question, or an answer, and the steps' dots.
 
-use super::text::{baseline, draw_fitted, draw_paragraph};
+use super::text::{baseline, draw_fitted, draw_paragraph, width_of};
 use super::{Step, Text};
 use crate::drawing::svg::{Span, Svg, TextStyle};
 use crate::geometry::layout::Rect;
 use crate::geometry::slide::{Band, Choices, SIZE, wrap};
 
 const DOTS_MIDDLE: f64 = SIZE.1 - Band::DOTS_HEIGHT / 2.0;
+const FOOTER: TextStyle = TextStyle::sans(16.0);
+
+/// More dots would be too small to count, so a longer series gets a label, as on an embedded slide.
+const MAX_DOTS: usize = 30;
+
+/// The style of the question that's repeated above an answer.
+const REMINDER: TextStyle = TextStyle::sans(16.0);
+const REMINDER_LINE_HEIGHT: f64 = REMINDER.size * Band::LINE_HEIGHT;
+/// A higher band would leave too little room for the cards, so it does without the question.
+const MAX_HEIGHT_WITH_REMINDER: f64 = 230.0;
 
 /// A band's text, fitted to its size.
 pub(super) struct Content<'a> {
     band: Band,
+    /// The lines of the question above an answer and its explanation, if there's room for them.
+    reminder: Vec<String>,
     paragraph: &'a str,
     choices: &'a [String],
     /// Whether the only choice is the right answer.
@@ -30,13 +42,37 @@ impl<'a> Content<'a> {
             }
         };
 
-        Self {
+        let mut content = Self {
             band: Band::fit(paragraph, choices, step.is_some()),
+            reminder: Vec::new(),
             paragraph,
             choices,
             is_answer: matches!(text, Text::Answer { .. }),
             has_choices_first: matches!(text, Text::Answer { because: Some(_), .. }),
             step,
+        };
+        if let Text::Answer { question, because: Some(_), .. } = text {
+            content.add_reminder(question);
+        }
+        content
+    }
+
+    /// Makes room for an answer's question. An embedded slide drops it, but a picture has to make
+    /// sense to someone who hasn't seen the previous one.
+    fn add_reminder(&mut self, question: &str) {
+        // The explanation gets the size that it would have if the question were part of it.
+        let band = Band::fit(&format!("{question} {}", self.paragraph), self.choices, true);
+        let reminder = wrap(question, REMINDER.size, Band::TEXT_WIDTH);
+        let line_count = wrap(self.paragraph, band.font_size, Band::TEXT_WIDTH).len();
+
+        let height = Band::PADDING
+            + reminder_height(&reminder)
+            + band.choices.total_height()
+            + line_count as f64 * band.font_size * Band::LINE_HEIGHT
+            + Band::DOTS_HEIGHT;
+        if height <= MAX_HEIGHT_WITH_REMINDER && band.font_size >= REMINDER.size {
+            self.band = Band { height: height.ceil().max(self.band.height), ..band };
+            self.reminder = reminder;
         }
     }
 
@@ -64,18 +100,25 @@ impl<'a> Content<'a> {
         svg.line((0.0, edge), (SIZE.0, edge), &format!("stroke=\"{}\"", svg.colors.get("line")));
 
         let lines = wrap(self.paragraph, font_size, Band::TEXT_WIDTH);
-        let line_height = font_size * Band::LINE_HEIGHT;
-        let text_height = lines.len() as f64 * line_height;
+        let text_height = lines.len() as f64 * font_size * Band::LINE_HEIGHT;
+        let text_area = |top: f64, height: f64| {
+            Rect::around(SIZE.0 / 2.0, top + height / 2.0, (Band::TEXT_WIDTH, height))
+        };
 
-        let top = edge + Band::PADDING;
+        let mut top = edge + Band::PADDING;
+        if !self.reminder.is_empty() {
+            let area = text_area(top, self.reminder.len() as f64 * REMINDER_LINE_HEIGHT);
+            draw_paragraph(svg, &self.reminder, &area, REMINDER, "ink-soft");
+            top += reminder_height(&self.reminder);
+        }
+
         let (text_top, choices_top) = if self.has_choices_first {
             (top + choices.total_height(), top)
         } else {
             (top, top + text_height + Choices::GAP)
         };
-        let text_size = (Band::TEXT_WIDTH, text_height);
-        let area = Rect::around(SIZE.0 / 2.0, text_top + text_height / 2.0, text_size);
-        draw_paragraph(svg, &lines, &area, (font_size, line_height));
+        let area = text_area(text_top, text_height);
+        draw_paragraph(svg, &lines, &area, TextStyle::sans(font_size), "ink");
 
         for index in 0..self.choices.len() {
             self.draw_choice(svg, index, choices_top);
@@ -116,17 +159,26 @@ impl<'a> Content<'a> {
         let line_height = font_size * Choices::LINE_HEIGHT;
         let middle = mark_left + Choices::NUMBER_WIDTH + label_width / 2.0;
         let area = Rect::around(middle, place.y, (label_width, lines.len() as f64 * line_height));
-        draw_paragraph(svg, &lines, &area, (font_size, line_height));
+        draw_paragraph(svg, &lines, &area, TextStyle::sans(font_size), "ink");
     }
 }
 
-/// Draws a dot for each step, filled up to the current one. A long lesson gets smaller dots.
-/// Returns the x coordinate where they end.
-fn draw_dots(svg: &mut Svg, Step { number, count }: Step) -> f64 {
-    let usual_pitch = Band::DOT_SIZE + Band::DOT_GAP;
-    let pitch = usual_pitch.min(Band::TEXT_WIDTH / count as f64);
-    let radius = (Band::DOT_SIZE * pitch / usual_pitch).round() / 2.0;
+/// The height of a question's lines, including the gap below them.
+fn reminder_height(lines: &[String]) -> f64 {
+    lines.len() as f64 * REMINDER_LINE_HEIGHT + Choices::GAP
+}
 
+/// Draws a dot for each step, filled up to the current one. Returns their right edge.
+fn draw_dots(svg: &mut Svg, Step { number, count }: Step) -> f64 {
+    if count > MAX_DOTS {
+        let color = svg.colors.get("ink-soft");
+        let label = [Span::new(format!("Step {number} of {count}"), FOOTER, color)];
+        svg.spans((Band::MARGIN, baseline(DOTS_MIDDLE, FOOTER.size)), &label);
+        return Band::MARGIN + width_of(&label);
+    }
+
+    let pitch = Band::DOT_SIZE + Band::DOT_GAP;
+    let radius = Band::DOT_SIZE / 2.0;
     for index in 0..count {
         let color = svg.colors.get(if index < number { "ink" } else { "line" });
         let x = Band::MARGIN + radius + index as f64 * pitch;
@@ -136,11 +188,10 @@ fn draw_dots(svg: &mut Svg, Step { number, count }: Step) -> f64 {
 }
 
 fn draw_remark(svg: &mut Svg, remark: String, dots_end: f64) {
-    const STYLE: TextStyle = TextStyle::sans(16.0);
     const GAP: f64 = 10.0;
 
     let left = dots_end + GAP;
-    let span = Span::new(remark, STYLE, svg.colors.get("ink-soft"));
+    let span = Span::new(remark, FOOTER, svg.colors.get("ink-soft"));
     let max_width = (SIZE.0 - Band::MARGIN - left).max(1.0);
-    draw_fitted(svg, (left, baseline(DOTS_MIDDLE, STYLE.size)), vec![span], max_width);
+    draw_fitted(svg, (left, baseline(DOTS_MIDDLE, FOOTER.size)), vec![span], max_width);
 }

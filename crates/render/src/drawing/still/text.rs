@@ -18,21 +18,23 @@ pub(super) fn baseline(y: f64, font_size: f64) -> f64 {
     y + font_size * BASELINE_OFFSET
 }
 
-/// Draws the lines of a paragraph from the top of `area`, with nodes in bold and code monospaced.
+/// Spreads the lines of a paragraph over `area`, with nodes in bold and code monospaced. `color` is
+/// a color's name.
 pub(super) fn draw_paragraph(
     svg: &mut Svg,
     lines: &[String],
     area: &Rect,
-    (font_size, line_height): (f64, f64),
+    style: TextStyle,
+    color: &str,
 ) {
-    let ink = svg.colors.get("ink");
-    let style = TextStyle::sans(font_size);
+    let ink = svg.colors.get(color);
+    let line_height = area.height / lines.len() as f64;
     let first_letter = lines.iter().flat_map(|line| line.chars()).find(|it| it.is_alphabetic());
     let is_right_to_left = first_letter.is_some_and(|it| has_right_to_left(&it.to_string()));
 
     let mut middle = area.top() + line_height / 2.0;
     for line in lines {
-        let y = baseline(middle, font_size);
+        let y = baseline(middle, style.size);
         if is_right_to_left {
             // Converters ignore `direction` and reorder spans, but they respect these two marks.
             let line = format!("\u{202b}{}\u{202c}", line.replace('`', ""));
