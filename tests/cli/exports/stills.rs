@@ -137,11 +137,9 @@ fn every_step_of_a_demonstration_is_drawn_once_its_moment_has_come() {
 
         assert_eq!(stills.len(), kvorum_playground::demonstrations::steps(demonstration));
         for still in stills {
-            let svg = still.to_svg(Theme::Light);
-            let document = Document::parse(&svg).unwrap();
-            let title = document.descendants().find(|node| node.has_tag_name("title"));
-            let caption = title.and_then(|title| title.text()).expect("a caption");
+            let caption = title(&still.to_svg(Theme::Light));
             assert!(!caption.contains("Waiting for"), "{caption}");
+            assert_ne!(caption, "Nothing has happened yet.");
         }
     }
 }
@@ -171,12 +169,114 @@ fn the_command_prints_a_single_still_of_any_source() {
         ("own --steps 2", "n1 Down"),
         ("http://localhost/?embed=slide&lesson=one-write --steps 1", "all five logs are empty"),
         ("demonstration=half-transfer --steps 1", "Ada wants to move 50"),
-        ("run", "color blue"),
-        ("board", "n3 S3 1 3"),
+        ("run --steps 2", "color blue"),
+        ("board --steps 1", "S3 1 3"),
     ] {
         let svg = folder.stdout(&format!("export stills {source}"), 0);
         assert_contains_all(&words(&svg), &[expected]);
     }
+}
+
+/// Exports a source that's given as text, and returns the file names and the SVGs in order.
+fn export(source: &str, options: &str) -> (Vec<String>, Vec<String>) {
+    let folder = Folder::with_files(&[("source", source)]);
+    let listing = folder.stdout(format!("export stills source --into out {options}").trim_end(), 0);
+
+    let name = |path: &str| path["out/".len()..].to_string();
+    listing.lines().map(|path| (name(path), folder.read(path))).unzip()
+}
+
+fn title(svg: &str) -> String {
+    let document = Document::parse(svg).unwrap();
+    let title = document.descendants().find(|node| node.has_tag_name("title"));
+    title.and_then(|title| title.text()).expect("a title").to_string()
+}
+
+/// The words of a board's still from its first question on.
+fn answers(svg: &str) -> String {
+    let words = words(svg);
+    words[words.find("Can this happen?").expect("a question")..].to_string()
+}
+
+#[test]
+fn each_still_of_a_board_reveals_one_more_answer() {
+    let (names, stills) = export("S1: 1 2 4 / S2: 1 2 / S3: 1 3", "");
+
+    assert_eq!(names, ["board-01.svg", "board-02.svg", "board-03.svg", "board-04.svg"]);
+    expect![[r#"
+        Can this happen? Who can win? Which entries are safe?
+        Can this happen? Yes. In one possible history, the leaders are S1 in term 1, S1 in term 2, S3 in term 3 and S1 in term 4. Who can win? Which entries are safe?
+        Can this happen? Yes. Who can win? S1 and S3. S1 wins with 3 of 3 votes: S1 S2 S3 S2 loses with 1 of 3 votes: S2 (not S1 S3) S3 wins with 2 of 3 votes: S2 S3 (not S1) A candidate needs 2 votes to win. A node denies its vote if the candidate's log ends in an earlier term than its own, or ends in the same term but is shorter (§5.4.1). Which entries are safe?
+        Can this happen? Yes. Who can win? S1 and S3. Which entries are safe? Entry 1. Every node that could become leader has a log that starts with term 1. Not safe: entry 2 of term 2. It's stored on 2 of 3 nodes (a majority), but S3 could win without it. It can still be committed, because S1 could win with it.
+    "#]].assert_eq(&stills.iter().map(|it| answers(it) + "\n").collect::<String>());
+}
+
+#[test]
+fn a_board_fills_its_safe_squares_only_in_the_last_still() {
+    let (_, stills) = export("1 2 4 / 1 2 / 1 3", "");
+    let filled = format!("fill=\"{0}\" stroke=\"{0}\"", Colors::light().term(1));
+
+    let counts: Vec<_> = stills.iter().map(|svg| svg.matches(&filled).count()).collect();
+
+    assert_eq!(counts, [0, 0, 0, 3]);
+    assert_contains_all(&words(&stills[3]), &["Filled squares are safe."]);
+}
+
+#[test]
+fn an_impossible_board_marks_its_contradiction_along_with_the_answer() {
+    let (_, stills) = export("1 1 / 1 2 2 / 1 3", "--steps 1-2");
+    let red = Colors::light().get("fault-ground");
+
+    assert!(!stills[0].contains(red), "{}", stills[0]);
+    assert!(stills[1].contains(red), "{}", stills[1]);
+    assert_contains_all(&answers(&stills[1]), &["No. The leader of term 3 couldn't have been"]);
+}
+
+#[test]
+fn the_largest_board_keeps_all_its_text_in_the_picture() {
+    let row = |node: usize| format!("Warehouse W{node}: {}\n", "20 ".repeat(20 - node));
+    let (_, stills) = export(&(0..9).map(row).collect::<String>(), "");
+
+    assert_contains_all(&answers(&stills[2]), &["Warehouse W8 loses", "(§5.4.1)."]);
+    for svg in &stills {
+        let document = Document::parse(svg).unwrap();
+        for text in document.descendants().filter(|node| node.has_tag_name("text")) {
+            let y: f64 = text.attribute("y").unwrap().parse().unwrap();
+            assert!((10.0..523.0).contains(&y), "{text:?}");
+        }
+        assert!(!svg.contains('…'), "{svg}");
+    }
+}
+
+const RUN: &str = "cluster 3 seed 1\nwait leader\nwait 1s\nset color blue\nwait 1s\n\
+    kill n2\nwait 2s\nrestart n2\nwait 2s\n";
+
+#[test]
+fn a_run_has_a_still_of_what_each_action_led_to() {
+    let (names, stills) = export(RUN, "");
+
+    assert_eq!(names, ["run-01.svg", "run-02.svg", "run-03.svg", "run-04.svg"]);
+    let each_has = |text| stills.iter().map(|it| words(it).contains(text)).collect::<Vec<_>>();
+    assert_eq!(each_has("color blue"), [false, true, true, true]);
+    assert_eq!(each_has("n2 Down"), [false, false, true, false]);
+    expect![[r#"
+        n3 sends regular heartbeats so that no one starts another election.
+        You wrote color = blue. It's committed, so it won't be lost.
+        n2 is down, but 2 of 3 nodes are still a majority.
+        n2 has caught up and now has every committed entry.
+    "#]]
+    .assert_eq(&stills.iter().map(|it| title(it) + "\n").collect::<String>());
+}
+
+#[test]
+fn a_long_run_numbers_its_steps_instead_of_drawing_a_dot_for_each() {
+    let writes: String = (1..=120).map(|value| format!("wait 50ms\nset n {value}\n")).collect();
+
+    let (names, stills) =
+        export(&format!("cluster 3 seed 1\nwait leader\n{writes}"), "--steps 99-100");
+
+    assert_eq!(names, ["run-099.svg", "run-100.svg"]);
+    assert_contains_all(&words(&stills[1]), &["Step 100 of 121", "set n = 99"]);
 }
 
 #[test]
@@ -210,7 +310,7 @@ fn the_command_explains_what_it_cannot_export() {
     let errors = [
         "stills own",
         "stills own --steps 2-3",
-        "stills run --steps 1",
+        "stills run --steps 2",
         "stills demonstration=two",
         "csv run --dark",
     ];
@@ -218,7 +318,7 @@ fn the_command_explains_what_it_cannot_export() {
     expect![[r#"
         error: This export has 2 images. Add `--into FOLDER` to save them.
         error: There is no step 3. It has 2 steps.
-        error: Only a lesson or a demonstration has steps.
+        error: There is no step 2. It has 1 step.
         error: There is no demonstration “two”. Choose one of these: two-leaders, lost-write, rising-terms, lost-update, frozen-holder, half-transfer.
         error: --steps and --dark apply only to the `stills` format.
     "#]].assert_eq(&errors.map(error).concat());

@@ -237,8 +237,8 @@ enum BatchCommand {
     },
     /// Export a run as a table or an image, a lesson as stills, or the app as an HTML file
     ///
-    /// Tables, histories, and storyboards cover the current branch from start to end. An image shows
-    /// the moment at which the run was saved.
+    /// Tables, histories, storyboards, and stills cover the current branch from start to end. An
+    /// image shows the moment at which the run was saved.
     #[command(after_help = "Examples:
   kvorum export csv run.kvorum --output events.csv
   kvorum export jepsen run.kvorum --into histories

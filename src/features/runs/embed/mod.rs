@@ -127,7 +127,7 @@ pub(super) fn Embed(Props { session, run_fragment, prefers_run, on_close }: &Pro
         LessonCheck::Passed => html! {
             <>
                 if has_preview { <Preview frame={(*frame).clone()} on_escape={on_close} /> }
-                { stills(session, &frame, status.setter()) }
+                { stills(&frame, status.setter()) }
             </>
         },
     };
@@ -172,15 +172,17 @@ pub(super) fn Embed(Props { session, run_fragment, prefers_run, on_close }: &Pro
 }
 
 /// Renders the row that saves the chosen steps as pictures. A challenge has none.
-fn stills(session: &Session, frame: &Frame, status: UseStateSetter<String>) -> Option<Html> {
+fn stills(frame: &Frame, status: UseStateSetter<String>) -> Option<Html> {
     let steps = frame.steps.clone();
     let source = match &frame.subject {
         Subject::Course(_) | Subject::Own { .. } => {
             StillSource::Lesson(frame.subject.lesson()?, steps)
         }
         Subject::Demonstration(demonstration) => StillSource::Demonstration(*demonstration, steps),
-        Subject::Board(board) => StillSource::Board(board.logs.clone()),
-        Subject::Run { .. } => StillSource::Moment(session.clone()),
+        Subject::Board(board) => StillSource::Board(board.logs.clone(), steps),
+        Subject::Run { title, fragment, .. } => {
+            StillSource::Run { title: title.clone(), fragment: fragment.clone(), steps }
+        }
     };
     Some(html! { <ul role="list" class="lined-list run-list"><StillsRow {source} {status} /></ul> })
 }

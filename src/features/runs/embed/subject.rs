@@ -6,16 +6,13 @@ use std::rc::Rc;
 use kvorum_course::{CHALLENGES, Entry, LESSONS, Lesson, STORIES};
 use kvorum_playground::demonstrations;
 use kvorum_playground::director::Demonstration;
+use kvorum_render::drawing::still::BOARD_STEPS;
 use kvorum_render::format::address::BoardLink;
 
 use crate::features::course::walkthrough::stored;
 use crate::features::runs::own_lesson::{Notes, OwnLesson};
 use crate::features::runs::share_lesson::{active_lesson, own_text};
 use crate::ui::session::Session;
-
-/// What a slide shows of a board, step by step.
-const BOARD_STEPS: [&str; 4] =
-    ["The logs", "Can this happen?", "Who can win?", "Which entries are safe?"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Subject {

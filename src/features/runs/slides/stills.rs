@@ -6,9 +6,11 @@ use std::rc::Rc;
 use kvorum_board::Board;
 use kvorum_course::Lesson;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::{Playground, demonstrations};
+use kvorum_playground::{Bookmark, Input, Playground, demonstrations};
 use kvorum_render::drawing::colors::Theme;
-use kvorum_render::drawing::still::{Still, demonstration_stills, lesson_stills, zip_archive};
+use kvorum_render::drawing::still::{
+    BOARD_STEPS, Still, board_stills, demonstration_stills, lesson_stills, run_stills, zip_archive,
+};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
@@ -29,7 +31,13 @@ pub(crate) enum StillSource {
     Lesson(Rc<Lesson>, RangeInclusive<usize>),
     Demonstration(Demonstration, RangeInclusive<usize>),
     /// The logs on a blackboard, as text.
-    Board(String),
+    Board(String, RangeInclusive<usize>),
+    Run {
+        title: String,
+        /// The fragment of a link to the run, without the `#`.
+        fragment: String,
+        steps: RangeInclusive<usize>,
+    },
     /// The cluster as it is on screen.
     Moment(Session),
 }
@@ -38,7 +46,7 @@ impl StillSource {
     /// The demonstration or the blackboard that's on screen, or else the cluster's current moment.
     pub(crate) fn on_screen(session: &Session) -> Self {
         if let Some(board) = session.state().board_view() {
-            return Self::Board(board.text);
+            return Self::Board(board.text, 1..=BOARD_STEPS.len());
         }
         match demonstrations::running(&session.playground()) {
             Some(running) => Self::Demonstration(running, 1..=demonstrations::steps(running)),
@@ -48,13 +56,13 @@ impl StillSource {
 
     fn heading(&self) -> String {
         match self {
-            Self::Lesson(_, steps) | Self::Demonstration(_, steps) => {
-                match (steps.start(), steps.end()) {
-                    (first, last) if first == last => format!("Picture of step {first}"),
-                    (first, last) => format!("Pictures of steps {first} to {last}"),
-                }
-            }
-            Self::Board(_) => "Picture of this board".to_string(),
+            Self::Lesson(_, steps)
+            | Self::Demonstration(_, steps)
+            | Self::Board(_, steps)
+            | Self::Run { steps, .. } => match (steps.start(), steps.end()) {
+                (first, last) if first == last => format!("Picture of step {first}"),
+                (first, last) => format!("Pictures of steps {first} to {last}"),
+            },
             Self::Moment(_) => "Picture of this moment".to_string(),
         }
     }
@@ -64,7 +72,8 @@ impl StillSource {
         match self {
             Self::Lesson(lesson, _) => lesson.heading.title.clone(),
             Self::Demonstration(demonstration, _) => demonstrations::id(*demonstration).to_string(),
-            Self::Board(_) => "board".to_string(),
+            Self::Board(..) => "board".to_string(),
+            Self::Run { title, .. } => title.clone(),
             Self::Moment(session) => session.exportable().title(),
         }
     }
@@ -79,10 +88,10 @@ impl StillSource {
             Self::Demonstration(demonstration, steps) => {
                 (demonstration_stills(*demonstration).map_err(to_sentence)?, steps)
             }
-            Self::Board(logs) => {
-                let board = Board::parse(logs).map_err(to_sentence)?;
-                return Ok(vec![Still::of_board(&board).map_err(to_sentence)?]);
+            Self::Board(logs, steps) => {
+                (board_stills(&Board::parse(logs).map_err(to_sentence)?), steps)
             }
+            Self::Run { fragment, steps, .. } => return linked_run_stills(fragment, steps),
             Self::Moment(session) => return Ok(vec![current_moment(session)]),
         };
 
@@ -93,6 +102,14 @@ impl StillSource {
 
 fn to_sentence(error: impl ToString) -> String {
     sentence(&error.to_string())
+}
+
+/// Opens a copy of the run from its link, as its embed does, so that the one on screen stays put.
+fn linked_run_stills(fragment: &str, steps: &RangeInclusive<usize>) -> Result<Vec<Still>, String> {
+    let bookmark = Bookmark::parse(&format!("#{fragment}")).map_err(to_sentence)?;
+    let mut playground = Playground::new(1, 1);
+    playground.apply_and_finish(Input::open(bookmark)).map_err(to_sentence)?;
+    run_stills(&mut playground, steps).map_err(to_sentence)
 }
 
 fn current_moment(session: &Session) -> Still {

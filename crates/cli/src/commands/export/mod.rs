@@ -52,8 +52,8 @@ pub(crate) struct ExportArgs {
     /// view), `logs`, `space-time`, `clients`, `charts`, `states` (how each node differs from the
     /// leader), or `branches` (the current branch next to the one that it was forked from).
     ///
-    /// Use `stills` to export each step of a lesson or a demonstration as an SVG for your slides. A
-    /// run or a blackboard gives a single image.
+    /// Use `stills` to export each step of a lesson, a demonstration, a run, or a blackboard as an
+    /// SVG for your slides. A trace gives a single image.
     ///
     /// Use `page` to export the whole app as a standalone HTML file.
     #[arg(value_parser = parse_format)]

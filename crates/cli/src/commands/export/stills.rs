@@ -1,4 +1,5 @@
-//! `kvorum export stills` draws each step of a lesson or a demonstration in the layout of a slide.
+//! `kvorum export stills` draws each step of a lesson, a demonstration, a run, or a blackboard in
+//! the layout of a slide.
 
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -10,7 +11,9 @@ use kvorum_course::{Entry, Lesson, LessonTranscript};
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::{Archive, demonstrations};
 use kvorum_render::drawing::colors::Theme;
-use kvorum_render::drawing::still::{Still, demonstration_stills, lesson_stills};
+use kvorum_render::drawing::still::{
+    Still, board_stills, demonstration_stills, lesson_stills, run_stills,
+};
 
 use super::material::{self, find_blackboard, find_lesson};
 use super::omissions;
@@ -49,10 +52,10 @@ struct Series {
 
 /// Returns the name and the SVG of each still. There's always at least one.
 pub(super) fn draw(source: &str, args: &StillsArgs, end: bool) -> Result<Vec<(String, String)>> {
-    let Series { name, mut stills } = load(source, end)?;
+    let Series { name, mut stills } = load(source, args, end)?;
 
     if let Some(steps) = &args.steps {
-        let step = stills[0].step.context("Only a lesson or a demonstration has steps.")?;
+        let step = stills[0].step.context("A trace has no steps, so leave out --steps.")?;
         let count = counted(step.count as u64, "step", "steps");
         ensure!(*steps.end() <= step.count, "There is no step {}. It has {count}.", steps.end());
         stills.retain(|still| still.is_in(steps));
@@ -62,7 +65,7 @@ pub(super) fn draw(source: &str, args: &StillsArgs, end: bool) -> Result<Vec<(St
     Ok(stills.iter().map(|still| (still.file_stem(&name), still.to_svg(theme))).collect())
 }
 
-fn load(source: &str, end: bool) -> Result<Series> {
+fn load(source: &str, args: &StillsArgs, end: bool) -> Result<Series> {
     // The folder for the stills may well be named after the lesson.
     if !Path::new(source).is_file()
         && let Some(entry) = Entry::named(source)
@@ -73,21 +76,21 @@ fn load(source: &str, end: bool) -> Result<Series> {
         return Ok(series);
     }
 
-    let still = match open(source, end)? {
-        OpenedRun::Run(playground) => {
+    let stills = match open(source, end)? {
+        OpenedRun::Run(mut playground) => {
             if let Some(warning) = divergence_warning(&playground) {
                 note!("{warning}");
             }
-            omissions::note_future(&*playground);
             omissions::note_other_branches(&playground);
-            Still::of_moment(&*playground)
+            // A run can be long, so play only the steps that are needed.
+            run_stills(&mut playground, args.steps.as_ref().unwrap_or(&(1..=usize::MAX)))?
         }
         OpenedRun::Trace(trace) => {
             omissions::note_future(&*trace);
-            Still::of_moment(&*trace)
+            vec![Still::of_moment(&*trace)]
         }
     };
-    Ok(Series { name: "run".to_string(), stills: vec![still] })
+    Ok(Series { name: "run".to_string(), stills })
 }
 
 /// Draws a lesson, a demonstration, or a blackboard. Returns `None` for any other text.
@@ -106,8 +109,8 @@ fn of_teaching_material(text: &str) -> Result<Option<Series>> {
     }
 
     let Some(link) = find_blackboard(text) else { return Ok(None) };
-    let still = Still::of_board(&Board::parse(&link.logs)?)?;
-    Ok(Some(Series { name: "board".to_string(), stills: vec![still] }))
+    let stills = board_stills(&Board::parse(&link.logs)?);
+    Ok(Some(Series { name: "board".to_string(), stills }))
 }
 
 /// Looks up a parameter in a link's query, if `text` is a link or just a query.

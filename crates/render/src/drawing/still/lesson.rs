@@ -4,7 +4,7 @@
 use kvorum_course::{ClientHistory, Lesson, LessonStep, PlayedStep};
 use kvorum_playground::view::{ClusterViewFacts, FailedCheck, Subject, View};
 
-use super::{Step, Still, Text};
+use super::{Picture, Step, Still, Text};
 use crate::content::has_data;
 use crate::geometry::slide::logs_matter_in_lesson;
 
@@ -18,11 +18,14 @@ pub fn lesson_stills(lesson: &Lesson, played_steps: &[PlayedStep]) -> Vec<Still>
         let still = |text, moment: Moment| Still {
             step: Some(Step { number: index + 1, count: lesson.steps.len() }),
             text,
+            picture: match moment.history {
+                Some(history) if subjects[index].history => Picture::History(history.clone()),
+                _ => Picture::Cluster,
+            },
             view: moment.view.clone(),
             facts: moment.facts.clone(),
             subject: subject_in(step, moment.view),
             failed_checks: moment.failed_checks.to_vec(),
-            history: if subjects[index].history { moment.history.cloned() } else { None },
             has_logs: if states_subjects {
                 logs_matter_in_lesson(&subjects, index)
             } else {

@@ -1,34 +1,39 @@
 //! Draws stills, which are pictures in the layout of an embedded slide (`geometry/slide`) for tools
 //! that can't embed a page, such as PowerPoint and Beamer.
 //!
-//! `lesson.rs` and `demonstration.rs` choose the moments and their texts. The other modules each
-//! draw one part of a still.
+//! `lesson.rs`, `demonstration.rs`, and `run.rs` choose the moments and their texts, and `board.rs`
+//! draws a blackboard's steps. The other modules each draw one part of a still.
 //!
 //! Those tools and their converters understand little of SVG. So a still has only shapes and text
 //! with plain attributes, and no nested images, clipping, or filters.
 
 mod band;
+mod board;
 mod card;
 mod clients;
 mod demonstration;
 mod lesson;
 mod logs;
 mod picture;
+mod run;
 mod text;
 
 use std::io::{self, Cursor, Write};
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 
-use kvorum_board::{Board, Naming};
+use kvorum_board::{Board, Explanation, Naming};
 use kvorum_course::ClientHistory;
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::Exportable;
 use kvorum_playground::view::{ClusterViewFacts, FailedCheck, Frame, Subject, View};
-use kvorum_playground::{Exportable, Input, Playground, Problem};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
+pub use self::board::{BOARD_STEPS, board_stills};
 pub use self::demonstration::demonstration_stills;
 pub use self::lesson::lesson_stills;
+pub use self::run::run_stills;
 use super::colors::{Colors, Theme};
 use super::svg::Svg;
 use crate::content::has_data;
@@ -40,18 +45,17 @@ use crate::geometry::slide::SIZE;
 const SANS: &str = "Arial, Helvetica, 'Liberation Sans', sans-serif";
 const MONO: &str = "Consolas, Menlo, 'DejaVu Sans Mono', monospace";
 
-/// One moment of a cluster, with the text that describes it.
-#[derive(Clone, Debug)]
+/// One moment of a cluster or one step of a board, with the text that describes it.
+#[derive(Clone, Debug, Default)]
 pub struct Still {
-    /// `None` for a moment of a run, which has no steps.
+    /// `None` for a single moment, which isn't part of a series.
     pub step: Option<Step>,
     text: Text,
+    picture: Picture,
     view: View,
     facts: ClusterViewFacts,
     subject: Subject,
     failed_checks: Vec<FailedCheck>,
-    /// The chart to show instead of the cluster.
-    history: Option<ClientHistory>,
     has_logs: bool,
     /// The number of nodes that the cluster started with, if that's known.
     initial_size: Option<u32>,
@@ -59,12 +63,22 @@ pub struct Still {
     naming: Option<Naming>,
 }
 
-/// A still's place in its lesson or demonstration.
+/// A still's place in its lesson, demonstration, run, or board.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
     /// Counted from 1.
     pub number: usize,
     pub count: usize,
+}
+
+/// What a still shows above its text.
+#[derive(Clone, Debug, Default)]
+enum Picture {
+    #[default]
+    Cluster,
+    History(ClientHistory),
+    /// A board at the step with this number.
+    Board(Rc<Explanation>, usize),
 }
 
 /// The text below a still's picture. Code is between backticks.
@@ -73,6 +87,12 @@ enum Text {
     Caption(String),
     Question { question: String, choices: Vec<String> },
     Answer { question: String, choice: String, because: Option<String> },
+}
+
+impl Default for Text {
+    fn default() -> Self {
+        Self::Caption(String::new())
+    }
 }
 
 impl Still {
@@ -89,28 +109,15 @@ impl Still {
         Self {
             step: None,
             text: Text::Caption(caption),
+            picture: Picture::Cluster,
             facts: source.still_facts(),
             subject,
             failed_checks: source.as_run().map(|run| run.failed_checks()).unwrap_or_default(),
-            history: None,
             has_logs: view.nodes.iter().any(has_data),
             initial_size: source.initial_size(),
             naming: None,
             view,
         }
-    }
-
-    /// A cluster that has a board's logs. It has no caption, so it gives none of the answers away.
-    pub fn of_board(board: &Board) -> Result<Self, Problem> {
-        let mut playground = Playground::new(1, 1);
-        playground.apply(Input::Console(format!("logs {}", board.to_text())))?;
-        while playground.script_progress().is_some() {
-            playground.apply(Input::Advance(RealTime::from_secs(1)))?;
-        }
-
-        let mut still = Self::of_moment(&playground).with_board(board);
-        still.facts.traffic.messages.clear();
-        Ok(Self { text: Text::Caption(String::new()), subject: Subject::default(), ..still })
     }
 
     /// Shows the whole logs, labeled as on the board that the cluster was set up from.
@@ -161,8 +168,12 @@ impl Still {
             colors = colors.with("ground", "var(--surface)");
         }
         let band = band::Content::new(&self.text, self.step);
+        let title = match self.picture {
+            Picture::Board(_, step) => BOARD_STEPS[step - 1].to_string(),
+            Picture::Cluster | Picture::History(_) => band.plain_text(),
+        };
 
-        let mut svg = Svg::with_colors(SIZE, &band.plain_text(), colors);
+        let mut svg = Svg::with_colors(SIZE, &title, colors);
         let fields = picture::draw(&mut svg, self, band.picture_size());
         band.draw(&mut svg, fields);
         svg.finish()

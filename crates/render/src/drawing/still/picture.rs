@@ -1,11 +1,11 @@
-//! Draws the picture above a still's band, which is either the cluster or the clients' history.
+//! Draws the picture above a still's band, which is the cluster, the clients' history, or a board.
 
 use kvorum_course::ClientHistory;
 use kvorum_playground::projection::keys::CardKeys;
 use kvorum_playground::view::{Membership, NodeView, Part, View};
 
 use super::text::baseline;
-use super::{Still, card, clients, logs};
+use super::{Picture, Still, board, card, clients, logs};
 use crate::content::client_cards::without_card_owners;
 use crate::content::log_marks::current_leader;
 use crate::content::{
@@ -30,11 +30,12 @@ use crate::geometry::slide::{CardRows, SlideNeeds, log_columns_for, picture_layo
 /// Draws a picture of this size from the image's origin. Returns the fields of the message that the
 /// step is about, if the picture has no room for them.
 pub(super) fn draw(svg: &mut Svg, still: &Still, size: (f64, f64)) -> Option<String> {
-    if let Some(history) = &still.history {
-        draw_history(svg, history, size);
-        return None;
+    match &still.picture {
+        Picture::Cluster => return Cluster::new(still, size).draw(svg),
+        Picture::History(history) => draw_history(svg, history, size),
+        Picture::Board(explanation, step) => board::draw(svg, explanation, *step, size.1),
     }
-    Cluster::new(still, size).draw(svg)
+    None
 }
 
 /// Draws the *Clients* view as large as fits.
