@@ -55,6 +55,8 @@
   let preloadTimer = 0;
   /** @type {Slide | undefined} */
   let lastShown;
+  /** @type {Slide | undefined} Of the slides on screen, the one that the presenter last stepped through or clicked in. */
+  let inUse;
 
   /** The page's slides, in order. A deck may set or remove a frame's address at any time. */
   function allSlides() {
@@ -152,8 +154,9 @@
         slide.isFromEnd = isGoingBack;
         slide.frame.loading = "eager";
         lastShown = slide;
-      } else if (document.activeElement === slide.frame) {
-        takeFocusBack();
+      } else {
+        if (slide === inUse) inUse = undefined;
+        if (document.activeElement === slide.frame) takeFocusBack();
       }
       sendState(slide);
       schedulePreload();
@@ -280,6 +283,17 @@
     return isScrolling || isInTransition();
   }
 
+  /**
+   * The slides that get to use a press, in order, starting with the one that the presenter is working in.
+   * @param {Slide[]} slides
+   * @param {number} direction
+   */
+  function inTurn(slides, direction) {
+    inUse = slides.find((slide) => slide.frame === document.activeElement) ?? inUse;
+    const ordered = direction > 0 ? slides : slides.toReversed();
+    return inUse && ordered.includes(inUse) ? ordered.slice(ordered.indexOf(inUse)) : ordered;
+  }
+
   /** @param {Press} press */
   async function handle(press) {
     const direction = directionOf(press);
@@ -287,8 +301,13 @@
 
     await waitUntil(() => !isDeckMoving(press), MAX_TRANSITION_MS);
     const slides = refresh().filter((slide) => takesKeys(slide.frame));
-    for (const slide of direction > 0 ? slides : slides.toReversed()) {
-      if (await step(slide, direction)) return;
+    for (const slide of inTurn(slides, direction)) {
+      if (!(await step(slide, direction))) continue;
+
+      if (slide.isShown) inUse = slide;
+      // The next press would otherwise return to the slide that has the focus.
+      if (document.activeElement !== slide.frame) takeFocusBack();
+      return;
     }
 
     passToDeck(press, slides[0]);

@@ -92,3 +92,32 @@ async fn a_remote_steps_through_the_slides_of_a_plain_page_and_nobody_else_can()
     };
     Window::LAPTOP.with_site(scenario).await
 }
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_press_goes_to_the_embed_that_the_presenter_is_working_in() -> Outcome {
+    const TWO_EMBEDS: &str = "const app = arguments[0];
+        document.body.innerHTML =
+            `<iframe src='${app}?embed=slide&logs=1/1/1&to=3' width=640 height=360></iframe>`.repeat(2);
+        window.where = () => Array.from(frames, ({ document }) =>
+            document.querySelector('[data-step]')?.dataset.step).join(' and ');
+        const script = Object.assign(document.createElement('script'), { src: `${app}slides.js` });
+        script.onload = arguments[1];
+        document.head.append(script);";
+
+    let site = Site::start().await;
+    let scenario = async |page: &Page| {
+        page.load_url(&site.blank_page_url()).await?;
+        page.driver().execute_async(TWO_EMBEDS, vec![json!(site.url())]).await?;
+        wait_until_at(page, "1 and 1").await?;
+        press_and_expect(page, Key::PageDown, &["2 and 1"]).await?;
+
+        page.driver().find(By::Css("iframe:last-child")).await?.click().await?;
+        press_and_expect(page, Key::PageDown, &["2 and 2"]).await?;
+
+        // At its first step, the second embed hands the remote back to the first.
+        press_and_expect(page, Key::PageUp, &["2 and 1", "1 and 1"]).await?;
+        press_and_expect(page, Key::PageDown, &["2 and 1", "3 and 1", "3 and 2"]).await
+    };
+    Window::LAPTOP.with_site(scenario).await
+}
