@@ -192,8 +192,8 @@ fn modified_raft(deviation: &RaftDeviation, switched_rules: &[Rule]) -> Html {
 }
 
 /// Renders the chip for a violated property. The chip has only a few words so that the header fits
-/// on one line, while its tooltip and a screen reader alert give the full explanation. If `on_open`
-/// is given, the chip is a button that opens the *Checks* tab.
+/// on one line, while its tooltip and its text for screen readers give the full explanation. If
+/// `on_open` is given, the chip is a button that opens the *Checks* tab.
 #[inline(never)]
 pub(super) fn violation(
     summary: &ViolationSummary,
@@ -212,7 +212,7 @@ pub(super) fn violation(
     let title = summary.sentence.clone();
     html! {
         <li class="chip-broken">
-            <span class="hidden" role="alert">{ summary.sentence.clone() }</span>
+            <span class="hidden">{ summary.sentence.clone() }</span>
             if let Some(on_open) = on_open {
                 <button
                     type="button"

@@ -92,3 +92,15 @@ async fn responses_are_reported_as_unchecked_when_the_checker_gives_up() {
     expect!["The checker gave up on 1 key with too many concurrent operations. Use more keys or fewer clients."].assert_eq(&evidence[15]);
     assert!(header_html(&playground).await.contains("Responses not checked"));
 }
+
+/// The announcer reports it, in order with the captions.
+#[tokio::test]
+async fn the_header_explains_a_violation_without_announcing_it() {
+    let mut playground = Playground::new(3, 7);
+    run_lines(&mut playground, &["rule majority-quorum off"]);
+
+    let header = header_html(&playground).await;
+
+    assert!(header.contains("both became leader in term 1"), "{header}");
+    assert!(!header.contains(r#"role="alert""#), "{header}");
+}

@@ -228,6 +228,20 @@ fn a_jump_announces_the_new_time_and_not_the_events_in_between() {
 }
 
 #[test]
+fn a_violation_is_announced_once_with_or_without_captions() {
+    for query in ["?nodes=3&seed=7&paused", "?nodes=3&seed=7&paused&embed=stage"] {
+        let mut listener = Listener::open(query);
+
+        listener.send(Input::Act(action("rule majority-quorum off")));
+        listener.send(Input::Play);
+        listener.wait(60_000);
+
+        let heard = listener.take_heard();
+        assert_eq!(heard.matches("both became leader in term 1").count(), 1, "{query}: {heard}");
+    }
+}
+
+#[test]
 fn a_lesson_is_told_as_step_then_choices_then_events_then_verdict() {
     let mut listener = Listener::open("?lesson=one-copy");
     listener.render();

@@ -1,5 +1,6 @@
 //! Puts into words what only the picture shows when there are no captions, as in a lesson: faults
-//! and repairs, changes of members and leaders, and responses. The event log has everything else.
+//! and repairs, violations, changes of members and leaders, and responses. The event log has
+//! everything else.
 
 use kvorum_playground::RunId;
 use kvorum_playground::view::{MessageEnd, RequestTraceView, Summary, Topic, View};
