@@ -3,10 +3,12 @@
 
 use kvorum_course::{Caption, Outcome, Question, StepProblem};
 use kvorum_playground::view::StoryPage;
+use kvorum_render::drawing::still::NO_CAPTION;
 use kvorum_render::format::sentences::{abridged, sentence};
 
 use crate::features::course::story::needs_caption;
 use crate::model::guide::is_lesson_disturbed;
+use crate::ui::widgets::question::why_not;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct BandContent {
@@ -53,8 +55,7 @@ pub(super) enum Phase {
 impl BandContent {
     /// `narration` is the caption that describes what has just happened in the cluster.
     pub(super) fn of_run(narration: String, is_playing: bool) -> Self {
-        let paragraph =
-            if narration.is_empty() { "Nothing has happened yet.".to_string() } else { narration };
+        let paragraph = if narration.is_empty() { NO_CAPTION.to_string() } else { narration };
         let phase = if is_playing { Phase::Playing } else { Phase::AtRest };
         Self { paragraph, choices: Vec::new(), remark: None, phase }
     }
@@ -103,7 +104,12 @@ impl BandContent {
             choice.mark = Some(if choice.index == right { Mark::Right } else { Mark::Wrong });
         }
 
-        let reason = question.feedback.clone().or_else(|| question.because.clone());
+        // Above both choices, the feedback on the wrong one would seem to be about the right one.
+        let chosen_label = chosen.and_then(|index| question.choices.get(index));
+        let reason = match chosen_label.zip(question.feedback.as_ref()) {
+            Some((label, feedback)) => Some(why_not(label, feedback)),
+            None => question.because.clone(),
+        };
         let deciding_event = || outcome.because.as_ref().map(|event| abridged(&event.plain));
         let paragraph = reason.or_else(deciding_event).unwrap_or(self.paragraph);
         Self { paragraph, choices, phase: Phase::Answered, ..self }
@@ -185,6 +191,17 @@ mod tests {
 
         assert_eq!(content.paragraph, "It's from an earlier term.");
         assert_eq!(marks(&content), [("Yes", Some(Mark::Wrong)), ("No", Some(Mark::Right))]);
+    }
+
+    #[test]
+    fn the_feedback_on_a_wrong_guess_names_that_guess() {
+        let outcome = Outcome { right: Some(1), because: None, events: Vec::new() };
+        let mut caption = question(Some(Prediction { chosen: Some(0), outcome: Some(outcome) }));
+        caption.question.as_mut().unwrap().feedback = Some("That needs a new entry.".to_string());
+
+        let content = BandContent::of_lesson(&caption, String::new());
+
+        assert_eq!(content.paragraph, "Why not “Yes”? That needs a new entry.");
     }
 
     #[test]

@@ -4,6 +4,7 @@
 use std::rc::Rc;
 
 use kvorum_board::{Ballot, Ending, Explanation, Fate, UnsafeEntry};
+use kvorum_render::drawing::still::BOARD_STEPS;
 use yew::{Html, Properties, component, html};
 
 use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};
@@ -11,7 +12,7 @@ use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
-const QUESTIONS: [&str; 3] = ["Can this happen?", "Who can win?", "Which entries are safe?"];
+const QUESTIONS: [&str; 3] = [BOARD_STEPS[1], BOARD_STEPS[2], BOARD_STEPS[3]];
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

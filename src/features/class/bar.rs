@@ -131,7 +131,7 @@ fn explanation(
     // The text follows the right answer, so it has to say which choice it's about.
     let label = choice.and_then(|choice| question.choices.get(usize::from(choice)));
     match label.zip(feedback) {
-        Some((label, feedback)) => Some(format!("Why not “{label}”? {feedback}")),
+        Some((label, feedback)) => Some(question::why_not(label, feedback)),
         None => question.because.clone(),
     }
 }

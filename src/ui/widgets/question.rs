@@ -118,3 +118,8 @@ fn tally_bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Ht
         </>
     }
 }
+
+/// The feedback on a wrong choice, for places that show the right one too.
+pub(crate) fn why_not(label: &str, feedback: &str) -> String {
+    format!("Why not “{label}”? {feedback}")
+}

@@ -33,7 +33,7 @@ use zip::{CompressionMethod, ZipWriter};
 pub use self::board::{BOARD_STEPS, board_stills};
 pub use self::demonstration::demonstration_stills;
 pub use self::lesson::lesson_stills;
-pub use self::run::run_stills;
+pub use self::run::{NO_CAPTION, run_stills};
 use super::colors::{Colors, Theme};
 use super::svg::Svg;
 use crate::content::has_data;

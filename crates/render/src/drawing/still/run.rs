@@ -6,8 +6,8 @@ use kvorum_playground::{Input, Playground, Problem, Spot, demonstrations};
 
 use super::{Step, Still, Text};
 
-/// What an embedded slide says before the first caption.
-const NO_CAPTION: &str = "Nothing has happened yet.";
+/// What a slide or a still says before the first caption.
+pub const NO_CAPTION: &str = "Nothing has happened yet.";
 
 /// Returns a still of each of these steps of the current branch. The first step is the run's start,
 /// and each other one is an action with its consequences. Too high a number means the last step.
