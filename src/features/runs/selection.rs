@@ -104,9 +104,11 @@ impl Selection {
         }
     }
 
-    /// The text that *Save as file* writes, or `None` if it saves the run.
+    /// The text that *Save as file* writes, or `None` if it saves the run. Unless there are notes to
+    /// leave out, it's the user's own text, so that a backup keeps their comments and layout.
     pub(super) fn lesson_file(&self) -> Option<&str> {
-        self.own_lesson().map(|(own, notes)| own.text(notes))
+        let (own, notes) = self.own_lesson()?;
+        Some(own.text(if own.has_notes { notes } else { Notes::Included }))
     }
 
     pub(super) fn file_description(&self) -> &'static str {
@@ -166,6 +168,14 @@ mod tests {
         selection.target = Target::Lesson(Notes::Included);
 
         assert_eq!(formats_with_note(&session, &selection), [true, true, false]);
+    }
+
+    #[test]
+    fn a_lesson_without_notes_is_saved_as_it_was_written() {
+        let text = LESSON.replace("#note Secret.\n", "").replace("cluster", "# Week 3\ncluster");
+        let (_, selection) = open_dialog(&text);
+
+        assert_eq!(selection.lesson_file(), Some(text.as_str()));
     }
 
     #[test]

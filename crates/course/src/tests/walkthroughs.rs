@@ -413,3 +413,14 @@ fn a_worksheet_hides_the_caption_after_a_prediction() {
     let recap = "n3 is killed and loses everything that wasn't saved to disk.".to_string();
     assert_eq!(worksheet_captions("n1 is down", "kill n3"), (None, vec![recap]));
 }
+
+#[test]
+fn a_caption_that_needs_several_lines_is_written_whole() {
+    let line = format!("#: {}\n", "word ".repeat(100));
+    let text = format!("# Long\n#\n#id long\n#chapter mine\ncluster 3\n{line}{line}wait leader\n");
+    let walkthrough = Walkthrough::parse(&text).unwrap();
+
+    let written = Walkthrough::parse(&walkthrough.to_string()).unwrap();
+
+    assert_eq!(written.steps[0].caption.split(' ').count(), 200);
+}

@@ -249,6 +249,19 @@ fn write_directive(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::R
     }
 }
 
+/// Writes a caption on as many lines as it needs, which the parser joins again.
+fn write_caption(f: &mut fmt::Formatter<'_>, caption: &str) -> fmt::Result {
+    let mut line = String::new();
+    for word in caption.split_whitespace() {
+        if line.chars().count() + word.chars().count() > MAX_TEXT_CHARS {
+            write_directive(f, ":", &line)?;
+            line.clear();
+        }
+        line.extend([word, " "]);
+    }
+    writeln!(f, "#: {}", required_line(&line))
+}
+
 impl fmt::Display for Walkthrough {
     /// Writes the lesson's file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -284,10 +297,8 @@ impl fmt::Display for Walkthrough {
 impl fmt::Display for WalkthroughStep {
     /// Writes the step's directives and commands, as they appear in a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let directive = if self.question.is_some() { "predict" } else { ":" };
-        writeln!(f, "#{directive} {}", required_line(&self.caption))?;
-
         if let Some(WalkthroughQuestion { choices, explanation }) = &self.question {
+            writeln!(f, "#predict {}", required_line(&self.caption))?;
             for WalkthroughChoice { label, claim, feedback } in choices {
                 // Two colons after a space would end the label, so use a look-alike character.
                 let label = required_line(label).replace(" ::", " ∷");
@@ -295,6 +306,8 @@ impl fmt::Display for WalkthroughStep {
                 write_directive(f, "feedback", feedback)?;
             }
             write_directive(f, "because", explanation)?;
+        } else {
+            write_caption(f, &self.caption)?;
         }
         if let Some(show) = &self.show {
             writeln!(f, "#show {show}")?;
