@@ -171,6 +171,16 @@ fn load_rejects_a_folder_that_has_a_store_and_a_missing_target() {
 }
 
 #[test]
+fn load_does_not_take_a_host_without_a_port_for_a_folder() {
+    let folder = Folder::with_files(&[("backup", DUMP), ("token", "secret")]);
+
+    for line in ["load localhost backup", "load store.example backup --token-file token"] {
+        assert_contains_all(&folder.stdout_and_stderr(line, 2).1, &["isn't a server's address"]);
+    }
+    folder.stdout("load ./localhost backup", 0);
+}
+
+#[test]
 fn a_nightly_dump_keeps_the_one_before_and_never_replaces_another_stores() {
     let (folder, _) = folder_with_backup();
     let first = folder.read("backup");

@@ -56,6 +56,13 @@ pub(crate) struct ClientArgs {
     cacert: Option<PathBuf>,
 }
 
+impl ClientArgs {
+    /// Whether the user gave a flag that only makes sense with a server.
+    pub(super) fn is_given(&self) -> bool {
+        self.token.token_file.is_some() || self.cacert.is_some()
+    }
+}
+
 pub(super) struct StoreClient {
     http: Client<HttpsConnector<HttpConnector>, Body>,
     /// The server's address, with any path prefix but without a trailing slash.

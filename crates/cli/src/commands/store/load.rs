@@ -55,6 +55,12 @@ pub(crate) fn load(target: &str, file: Option<&Path>, args: &LoadArgs) -> Comman
             "{target} is a file. Put a server's address or a new folder before the dump, as in \
              `kvorum load http://localhost:8080 {target}`."
         );
+        // A restore script would otherwise succeed without having reached its server.
+        ensure!(
+            target != "localhost" && !args.connection.is_given(),
+            "{target} isn't a server's address. Add its scheme or port, as in {target}:8080. To \
+             load into a folder, write its path as ./{target} and leave out --token-file and --cacert."
+        );
         None
     };
 
