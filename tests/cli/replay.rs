@@ -106,9 +106,27 @@ fn a_saved_run_fails_if_any_branch_has_a_violation_after_its_last_action() {
     let archive = COUNTEREXAMPLES[0].archive().expect("the counterexample runs");
     let file = write_file("late-violation.kvorum", &archive.to_string());
 
-    let report = json_with_status(&["run", &file], 1);
+    let saved = format!("{file}.saved");
+
+    let report = json_with_status(&["run", &file, "--save", &saved], 1);
 
     assert_eq!(report["violations"][0]["at_us"], archive.branches[0].played.at.as_micros());
+    assert_contains_all(&replay_stdout(&[&saved], 1), &["VIOLATED"]);
+}
+
+#[test]
+fn a_replay_fails_if_a_branch_that_is_not_shown_has_a_violation() {
+    let mut archive = COUNTEREXAMPLES[0].archive().expect("the counterexample runs");
+    archive.current = 1;
+    archive.compared = None;
+    let name = archive.branches[0].name.clone();
+    let property = COUNTEREXAMPLES[0].rule.about().falls.to_string();
+    let file = write_file("other-branch.kvorum", &archive.to_string());
+
+    assert_contains_all(&replay_stdout(&[&file], 1), &["FAILED", &name, &property]);
+    let report = json_with_status(&["replay", &file], 1);
+    assert_eq!(report["other_branches"][0]["name"], name);
+    assert!(report["other_branches"][0]["violated"].to_string().contains(&property), "{report}");
 }
 
 #[test]
@@ -130,6 +148,15 @@ fn a_run_in_which_nothing_happened_is_inconclusive() {
         assert_contains_all(&output, &["INCONCLUSIVE", "no property could be checked"]);
     }
     assert!(json_with_status(&["replay", &file], 2)["inconclusive"].is_object());
+}
+
+#[test]
+fn a_script_in_which_nothing_happens_passes_only_if_it_expects_something() {
+    let idle = write_file("idle.kvorum", "cluster 3\n");
+    assert_contains_all(&run_with_status(&["run", &idle], 2), &["INCONCLUSIVE"]);
+
+    let expecting = write_file("idle-expecting.kvorum", "cluster 3\nexpect n1 follows\n");
+    run_with_status(&["run", &expecting], 0);
 }
 
 /// This is how someone would investigate a script that failed in CI.

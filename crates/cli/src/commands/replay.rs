@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use anyhow::Result;
 use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_playground::view::{Check, RaftDeviation};
 use kvorum_playground::{Playground, ViewSource};
@@ -9,7 +10,7 @@ use kvorum_sim::check::{MissingEvidence, Property, WrongStep};
 use serde_json::{Value, json};
 
 use crate::files::program_override;
-use crate::files::saved_run::{OpenedRun, divergence_warning, open};
+use crate::files::saved_run::{self, OpenedRun, divergence_warning, open};
 use crate::output::exit::CommandResult;
 use crate::output::{bad, print, say};
 use crate::report::checks;
@@ -28,12 +29,40 @@ pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) ->
         OpenedRun::Trace(trace) => return Ok(Report::new(trace.at_end()).conclude(json)),
     };
 
+    // The other branches keep their own program, so they say nothing about a fix.
+    let other_branches = if program.is_none() { check_other_branches(&shown)? } else { Vec::new() };
+
     // The state is that of the saved position, but a violation after it counts too.
     if is_rewound && let OpenedRun::Run(whole) = program_override::apply(open(run, true)?, program)?
     {
-        return Ok(conclude(&shown, &whole, json));
+        return Ok(conclude(&shown, &whole, &other_branches, json));
     }
-    Ok(conclude(&shown, &shown, json))
+    Ok(conclude(&shown, &shown, &other_branches, json))
+}
+
+/// A branch that isn't the current one.
+struct OtherBranch {
+    name: String,
+    /// The names of the properties that it violates.
+    violated: Vec<String>,
+}
+
+/// Replays every branch but the current one to its end.
+fn check_other_branches(shown: &Playground) -> Result<Vec<OtherBranch>> {
+    let mut run = shown.saved_run();
+    let current = run.archive.current;
+
+    let mut branches = Vec::new();
+    for index in (0..run.archive.branches.len()).filter(|index| *index != current) {
+        run.archive.current = index;
+        let checks = saved_run::replay(run.shown_alone(), true)?.checks();
+        let violated = checks.iter().filter(|check| check.is_violated());
+        branches.push(OtherBranch {
+            name: run.archive.branches[index].name.clone(),
+            violated: violated.map(|check| check.property.to_string()).collect(),
+        });
+    }
+    Ok(branches)
 }
 
 /// Whether the run continues after its current position.
@@ -44,7 +73,13 @@ fn has_future(playground: &Playground) -> bool {
 }
 
 /// Prints the state of `shown` and the checks of `whole`, which is the same run at its end.
-fn conclude(shown: &Playground, whole: &Playground, json: bool) -> ExitCode {
+fn conclude(
+    shown: &Playground,
+    whole: &Playground,
+    other_branches: &[OtherBranch],
+    json: bool,
+) -> ExitCode {
+    let broken: Vec<_> = other_branches.iter().filter(|it| !it.violated.is_empty()).collect();
     let step_verdict = judge_harmless_step(whole);
     let inconclusive =
         step_verdict.and_then(StepVerdict::missing_evidence).or_else(|| nothing_checked(whole));
@@ -53,15 +88,24 @@ fn conclude(shown: &Playground, whole: &Playground, json: bool) -> ExitCode {
     if json {
         let mut object = to_json(shown, whole);
         object["inconclusive"] = json!(inconclusive.as_ref().map(checks::missing_to_json));
+        if !other_branches.is_empty() {
+            let to_json = |it: &OtherBranch| json!({ "name": it.name, "violated": it.violated });
+            object["other_branches"] = other_branches.iter().map(to_json).collect();
+        }
         say!("{object}");
     } else {
         print(format_args!("{}", to_text(shown, whole)));
         if is_step_fatal {
             say!("{}: No property was violated, but Raft forbids this step.", bad("FAILED"));
         }
+        for OtherBranch { name, violated } in &broken {
+            say!("{}: The branch “{name}” violates {}.", bad("FAILED"), violated.join(", "));
+        }
         inconclusive.iter().for_each(checks::print_inconclusive);
     }
-    checks::exit_status(!has_no_violation(whole) || is_step_fatal, inconclusive.is_some())
+
+    let has_failed = !has_no_violation(whole) || is_step_fatal || !broken.is_empty();
+    checks::exit_status(has_failed, inconclusive.is_some())
 }
 
 /// Explains why a run proves nothing, if no checker has seen any evidence in it.

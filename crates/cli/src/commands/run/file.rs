@@ -13,7 +13,7 @@ use kvorum_script::{Command, Failure, Mistake, Runner, Verbosity, parse_line, pa
 /// A file with more syntax errors than this probably isn't a script at all.
 const MAX_SYNTAX_ERRORS: usize = 50;
 
-/// The error for a saved run that's too short to show that any property holds.
+/// The error for a run that's too short to show that any property holds, and that expects nothing.
 #[derive(Debug)]
 pub(super) struct NothingChecked;
 
@@ -75,15 +75,15 @@ fn script_of(playground: &Playground) -> String {
 
 /// Runs a script or a saved run, which also fails if a property is violated unexpectedly.
 pub(super) fn run_script(text: &str, runner: &mut Runner, has_program: bool) -> Result<()> {
-    let mut is_inconclusive = false;
-    if let Some(archive) = saved_run(text)? {
-        is_inconclusive = !run_branches(text, &archive, runner, has_program)?;
+    let has_checked_anything = if let Some(archive) = saved_run(text)? {
+        run_branches(text, &archive, runner, has_program)?
     } else {
         match runner.run_script(text) {
             Err(Failure::Mistake(_)) => bail!(syntax_errors(text)),
             result => result?,
         }
-    }
+        has_evidence(runner) || has_expectation(text)
+    };
 
     if let Some((at, violation)) = runner.unexpected_violation() {
         bail!(
@@ -92,10 +92,20 @@ pub(super) fn run_script(text: &str, runner: &mut Runner, has_program: bool) -> 
             violation.property.name()
         );
     }
-    if is_inconclusive {
+    if !has_checked_anything {
         bail!(NothingChecked);
     }
     Ok(())
+}
+
+/// Whether enough has happened in the run to check any property.
+fn has_evidence(runner: &Runner) -> bool {
+    runner.run().check_results().iter().any(|(_, result)| result.missing_evidence().is_none())
+}
+
+fn has_expectation(script: &str) -> bool {
+    let is_expectation = |(_, command): &(usize, Command)| matches!(command, Command::Expect(_));
+    parse_script(script).is_ok_and(|commands| commands.iter().any(is_expectation))
 }
 
 /// Lists the syntax errors in a script that has at least one.
@@ -128,8 +138,8 @@ fn saved_run(text: &str) -> Result<Option<Archive>, RecordingError> {
     }
 }
 
-/// Runs each branch of a saved run to its end, which can be long after its last action. Returns
-/// whether any property could be checked.
+/// Runs each branch of a saved run to its end, which can be long after its last action, until one
+/// has a violation. Returns whether any property could be checked.
 fn run_branches(
     text: &str,
     archive: &Archive,
@@ -140,7 +150,7 @@ fn run_branches(
     let is_header = |index: &usize| lines[*index].trim() == VERSION;
     let starts: Vec<usize> = (0..lines.len()).filter(is_header).chain([lines.len()]).collect();
 
-    let mut has_evidence = false;
+    let mut has_checked_anything = false;
     for (branch, &[start, end]) in archive.branches.iter().zip(starts.array_windows()) {
         // The header has to come first, and the padding keeps the file's line numbers.
         let padding = "\n".repeat(start);
@@ -154,10 +164,13 @@ fn run_branches(
             runner.advance_to(start + played.unwrap_or_default() + 1, last.at, events)?;
         }
 
-        let results = runner.run().check_results();
-        if results.iter().any(|(_, result)| result.missing_evidence().is_none()) {
-            has_evidence = true;
+        if has_evidence(runner) {
+            has_checked_anything = true;
+        }
+        // The story and `--save` should show the branch that fails.
+        if runner.unexpected_violation().is_some() {
+            break;
         }
     }
-    Ok(has_evidence)
+    Ok(has_checked_anything)
 }
