@@ -26,6 +26,10 @@ pub enum Permission {
 impl Permission {
     /// Whether an action is allowed.
     pub fn allows(&self, action: &Action) -> bool {
+        // A named client's request would get around a ban on using that client.
+        if matches!(action, Action::Actor { .. }) && !self.allows_line("client") {
+            return false;
+        }
         self.allows_line(&action.to_string())
     }
 
@@ -135,6 +139,20 @@ mod tests {
         assert!(!Permission::AllBut(words("rule clients")).allows_line("client Ada add"));
         assert!(!Permission::AllBut(words("set")).allows_line("client Ada increment counter"));
         assert!(Permission::AllBut(words("rule")).allows_line("client Ada add"));
+    }
+
+    #[test]
+    fn a_named_clients_request_needs_both_commands_to_be_allowed() {
+        for (allowed, is_accepted) in [("set", false), ("client", false), ("client set", true)] {
+            let mut playground = Playground::new(3, 1);
+            playground.apply(Input::Console("client Ada add".to_string())).unwrap();
+            let words = allowed.split(' ').map(String::from).collect();
+            playground.apply(Input::Permit(Some(Permission::Only(words)))).unwrap();
+
+            let result = playground.apply(Input::Console("as Ada set lock Ada".to_string()));
+
+            assert_eq!(result.is_ok(), is_accepted, "{allowed}: {result:?}");
+        }
     }
 
     #[test]
