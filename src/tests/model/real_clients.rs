@@ -239,6 +239,19 @@ fn the_captions_of_a_restored_store_give_revisions_instead_of_indexes() {
 }
 
 #[test]
+fn reading_an_expiring_key_that_is_not_a_lock_gets_an_ordinary_caption() {
+    let mut shop = Workshop::new();
+    shop.ask("Ada", "set?key=session&value=open&ttl=60s");
+    shop.watch(5);
+
+    shop.ask("Bob", "get?key=session");
+    shop.watch(5);
+
+    let caption = shop.captions.last().expect("a caption");
+    assert!(caption.starts_with("Bob") && caption.contains("open"), "{:#?}", shop.captions);
+}
+
+#[test]
 fn a_worker_has_its_name_in_the_event_log_and_the_list_of_requests() {
     let mut shop = Workshop::new();
 

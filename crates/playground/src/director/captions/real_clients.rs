@@ -155,7 +155,9 @@ impl RealLocks {
         if let (Operation::Read { key, .. }, Answer::Value(value)) = (operation, answer) {
             let value = value.as_ref()?;
             let stored = committed_store(cluster)?.stored(key);
-            if let Some(lock) = stored.filter(|it| it.lifetime.is_some() && it.value == *value) {
+            if let Some(lock) = stored.filter(|it| it.lifetime.is_some() && it.value == *value)
+                && is_token(cluster, key, lock.revision)
+            {
                 // A waiting program looks again whenever its watch times out, which isn't news.
                 if self.sightings.contains(&(client, lock.revision)) {
                     return None;
