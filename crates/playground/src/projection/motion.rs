@@ -284,7 +284,7 @@ fn content_of_client(cluster: &Cluster, body: &Body) -> Option<MessageContent> {
 
     let request = cluster
         .request_traces()
-        .find(|request| request.id == request_id && request.client.is_by_hand())?;
+        .find(|request| request.id == request_id && request.is_by_hand())?;
 
     Some(match reply {
         None => MessageContent::Request(request.operation.clone()),

@@ -35,6 +35,19 @@ fn committed_data_is_shown_even_if_no_running_node_has_applied_it() {
 }
 
 #[test]
+fn a_named_clients_request_has_a_label() {
+    let mut playground = Playground::new(3, 1);
+    play_for_millis(&mut playground, 1_000);
+    run_command(&mut playground, "client Ada add");
+
+    run_command(&mut playground, "as Ada get city");
+
+    let messages = playground.traffic().messages;
+    let request = messages.iter().find(|message| message.shape == Shape::Request);
+    assert!(matches!(request.unwrap().content, MessageContent::Request(_)), "{request:?}");
+}
+
+#[test]
 fn a_message_that_is_too_fast_to_read_has_no_label() {
     let mut playground = Playground::new(3, 1);
     play_for_millis(&mut playground, 1_000);
