@@ -273,3 +273,11 @@ fn a_trace_echoes_commands_and_describes_their_effects() {
     let description = "n1 is killed and loses everything that wasn't saved to disk.";
     assert_eq!(trace.iter().filter(|line| line["told"][0] == description).count(), 1);
 }
+
+#[test]
+fn the_fields_of_a_read_show_a_space_at_the_end_of_its_key() {
+    let mut runner = Runner::new(Verbosity::Events);
+    assert_eq!(runner.run_script("cluster 3 seed 1\nwait leader\nget \"city \"\n"), Ok(()));
+
+    assert_contains_all(&runner.take_story().concat(), &[r#""operation":"get \"city \"""#]);
+}

@@ -78,11 +78,11 @@ fn add_call_fields(fields: &mut Vec<Field>, call: &Call) {
             ("seq", Value::Number(seq.0)),
         ]),
         Call::Read { key, consistency } => fields.extend([
-            ("operation", Value::Text(format!("get {key}"))),
+            ("operation", Value::Text(format!("get {}", key.shown()))),
             ("consistency", text(consistency.name())),
         ]),
         Call::Watch { key, seen } => {
-            fields.push(("operation", Value::Text(format!("watch {key}"))));
+            fields.push(("operation", Value::Text(format!("watch {}", key.shown()))));
             fields.extend(seen.map(|seen| ("revision", Value::Number(seen.0))));
         }
         Call::Change(change) => fields.push(("operation", text(change))),
