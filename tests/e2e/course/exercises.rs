@@ -85,7 +85,7 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
 /// Closes the open dialog, and opens the editor.
 async fn assert_editor_opens_with(page: &Page, program: &str) -> Outcome {
     page.click("button", "Close").await?;
-    page.click("button", "Code").await?;
+    page.click_menu_item("Code").await?;
     Ok(page.wait_for_program(program).await?)
 }
 

@@ -204,6 +204,7 @@ async fn points_stay_with_the_assignment_that_they_were_set_for() -> Outcome {
         page.wait_for_text_in("dialog", "Grade submissions", "Your assignment is open").await?;
         page.drop_files(&[("ada.txt", &answer)]).await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
+        page.wait_for_text_in("group", "Students", "1 of 1").await?;
 
         // Another week with the same task gets other points, which leaves the first week alone.
         page.drop_files(&[("week-4.txt", &assignment_link("Week 4"))]).await?;
