@@ -58,6 +58,17 @@ fn press_until_deck(world: &mut World, command: SlideCommand) -> Vec<usize> {
 }
 
 #[test]
+fn a_step_of_a_run_ends_with_the_caption_of_its_action() {
+    let (mut world, _) = open_run("step=3");
+
+    world.send(Next);
+
+    assert_eq!(step(&world), 3);
+    let caption = &world.state.playground.director().beat().expect("a caption").text;
+    assert!(!caption.contains("regular heartbeats"), "{caption}");
+}
+
+#[test]
 fn forward_reveals_an_answer_then_finishes_the_step_and_then_advances() {
     let mut world = open("lesson=safety&step=5&to=8");
     assert_eq!(step(&world), 5);

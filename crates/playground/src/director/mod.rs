@@ -483,6 +483,14 @@ impl Director {
         self.reading_time <= SITUATION_TIME
     }
 
+    /// Assumes that the viewer knows about heartbeats, so that their description doesn't replace
+    /// the caption of an event.
+    pub(crate) fn skip_heartbeats(&mut self) {
+        if !self.has_shown(BeatKind::Heartbeats) {
+            self.shown_kinds.push(BeatKind::Heartbeats);
+        }
+    }
+
     fn has_shown(&self, kind: BeatKind) -> bool {
         self.shown_kinds.contains(&kind)
     }

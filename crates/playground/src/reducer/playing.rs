@@ -169,6 +169,11 @@ impl Playground {
         self.context.stop = is_ahead.then_some(stop);
         // Neither input can fail.
         let _ = self.apply(if is_ahead { Input::Play } else { Input::Pause });
+
+        // Every step but the first is about an action, so it should end with that action's caption.
+        if is_ahead && self.now() > Time::ZERO {
+            self.director.skip_heartbeats();
+        }
     }
 
     /// Whether the stop of [`Self::play_to`] still lies ahead.
