@@ -64,9 +64,11 @@ impl AppState {
             self.adopt_run();
         }
 
-        // Rewinding pauses the cluster as a side effect, which would leave the request waiting.
+        // Rewinding pauses the cluster as a side effect, and so does a lesson between its steps.
+        // That would leave the request waiting.
         let has_branched = self.playground.branch() != branch_before;
-        if awaits_response && has_branched && !self.playground.is_by_hand() {
+        let is_in_lesson = matches!(self.activity, Activity::Lesson(_));
+        if awaits_response && (has_branched || is_in_lesson) && !self.playground.is_by_hand() {
             self.apply(Input::Play)?;
         }
         Ok(())

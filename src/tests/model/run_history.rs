@@ -206,6 +206,19 @@ fn a_request_plays_after_a_rewind_but_not_after_a_pause() {
 }
 
 #[test]
+fn a_request_between_the_steps_of_a_lesson_gets_its_response() {
+    let mut world = World::open("?lesson=one-copy", false, 1);
+    world.settle();
+    (0..1_000).for_each(|_| world.tick());
+    assert!(!world.state.playground.is_playing());
+
+    world.send(Input::Act(action("set city Oslo")));
+    (0..1_000).for_each(|_| world.tick());
+
+    assert!(world.state.playground.view().request_traces[0].answer.is_some());
+}
+
+#[test]
 fn clearing_a_runs_name_brings_back_the_generated_one() {
     let mut world = paused_after(&["kill n2"], false);
 
