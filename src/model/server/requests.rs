@@ -21,7 +21,7 @@ const MAX_STREAM_GAP_MS: f64 = 1_000.0;
 const STREAM_CAPTION: &str =
     "An HTTP client is sending a lot of requests, so the cluster is running at full speed.";
 const IN_COURSE_ERROR: &str = "the app has a lesson or challenge open, and outside requests would \
-    interfere with it; exit it and try again";
+    interfere with it; try again after it has been closed";
 
 #[derive(Default)]
 pub(super) struct Requests {
