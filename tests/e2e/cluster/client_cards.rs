@@ -143,14 +143,16 @@ async fn a_client_sends_requests_from_its_menu_and_from_the_request_bar() -> Out
 
             // The menu takes a key.
             page.click("button", "Actions for Ada").await?;
-            page.fill("Key for Ada", "visits").await?;
+            page.click("combobox", "Key for Ada").await?;
+            page.press_keys("visits").await?;
             page.click("button", "Add 1 to visits").await?;
             page.wait_for_text_in("region", "Log", "visits = 1").await?;
 
             // Enter sends everything that was typed, even before the menu is drawn again.
             page.wait_for_text_in("group", "Ada", "wrote 1").await?;
             page.click("button", "Actions for Ada").await?;
-            page.fill("Key for Ada", "job").await?;
+            page.click("combobox", "Key for Ada").await?;
+            page.press_keys("job").await?;
             page.press_keys(Key::Tab + "pending" + Key::Enter).await?;
             page.wait_for_text_in("region", "Log", "job = pending").await?;
 
@@ -220,10 +222,10 @@ async fn a_drawn_line_puts_each_client_on_its_side() -> Outcome {
             page.wait_for_text_in("group", "Ada", "Cut off").await?;
             page.wait_for_text_in("group", "Bob", "Cut off").await?;
 
-            // n2 and Ada are on the left, which is side B for a line that's drawn upward.
+            // n3 and Ada are on the left, which is side B for a line that's drawn upward.
             let x = ada.x + ada.width + 10.0;
             page.drag([(x, ada.y + 100.0), (x, ada.y), (x, ada.y - 100.0)]).await?;
-            page.wait_for_text_in("group", "n2", "side B").await?;
+            page.wait_for_text_in("group", "n3", "side B").await?;
             page.wait_for_text_in("group", "Ada", "Side B").await?;
             page.wait_for_text_in("group", "Bob", "Side A").await?;
 
