@@ -220,7 +220,7 @@ async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome 
 
 #[tokio::test]
 #[ignore = "thorough"]
-async fn lesson_shortcuts_are_ignored_while_the_glossary_is_open() -> Outcome {
+async fn only_a_remotes_keys_act_on_the_lesson_while_the_glossary_is_open() -> Outcome {
     let scenario = async |page: &Page| {
         // Pressing 1 would normally choose the first answer.
         page.find("group", "Answers").await?;
@@ -232,19 +232,20 @@ async fn lesson_shortcuts_are_ignored_while_the_glossary_is_open() -> Outcome {
         page.find("group", "Answers").await?;
 
         // The panel and the page each listen for these keys, so try them with the focus in both.
-        page.click("button", "Back").await?;
-        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
-        page.click("button", "Glossary").await?;
-        page.press_keys(Key::PageDown + "").await?;
-        page.find("region", "Glossary").await?.focus().await?;
-        page.press_keys(Key::PageDown + "").await?;
-        page.click("button", "Close").await?;
-        page.wait_until_gone("region", "Glossary").await?;
-        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+        for role in ["button", "region"] {
+            page.click("button", "Back").await?;
+            page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+            page.click("button", "Glossary").await?;
+            page.find(role, "Glossary").await?.focus().await?;
 
-        // With the glossary closed, both keys work again.
-        page.press_keys(Key::PageDown + "").await?;
-        page.find("group", "Answers").await?;
+            // The glossary closes, and the lesson moves by just one step.
+            page.press_keys(Key::PageDown + "").await?;
+            page.wait_until_gone("region", "Glossary").await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
+            page.find("group", "Answers").await?;
+        }
+
+        // With the glossary closed, the number works again.
         page.press_keys("1").await?;
         Ok(page.wait_until_gone("group", "Answers").await?)
     };

@@ -160,7 +160,8 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
         .join(' ') === expected";
     let laptop = "Share… Saved runs… New cluster… | Projector Basic Raft Manual mode Code \
         | Settings Help";
-    let phone_in_lesson = "Search Faults Details | Share… Saved runs… New cluster… | Settings Help";
+    let phone_in_lesson =
+        "Explore… Search Faults Details | Share… Saved runs… New cluster… | Settings Help";
 
     let scenario = async |page: &Page| {
         for (width, query, expected) in

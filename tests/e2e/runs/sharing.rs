@@ -192,6 +192,8 @@ async fn the_embeds_html_and_its_two_files_make_a_slide_that_works_offline() -> 
         std::fs::write(&deck, format!("<!DOCTYPE html><title>Slides</title>{html}"))?;
 
         page.load_url(&format!("file://{}", deck.display())).await?;
+        page.wait_for_js("the deck", "() => document.title === 'Slides' && !!frames[0]", &[])
+            .await?;
         page.driver().enter_frame(0).await?;
         page.wait_for_js("the second step", SHOWS_CAPTION, &[json!("A pause.")]).await?;
         Ok(())
