@@ -6,14 +6,19 @@ use kvorum_course::{CHALLENGES, LESSONS, REMEDIES, STORIES};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
-const SCREENS: [((u32, u32), &str); 4] =
-    [((1366, 650), ""), ((390, 664), ""), ((1280, 720), "&projector"), ((1440, 900), "")];
+/// A window's size, and the URL parameters that go with it.
+type Screen = ((u32, u32), &'static str);
+
+const SHORT_LAPTOP: Screen = ((1366, 650), "");
+const PHONE: Screen = ((390, 664), "");
+const PROJECTOR: Screen = ((1280, 720), "&projector");
+const LAPTOP: Screen = ((1440, 900), "");
 
 /// Opens `query`, waits for `region`, and clicks through to the end. Returns a line for each card
 /// that moved and each text that was truncated.
 async fn find_layout_shifts(
     page: &Page,
-    (size, screen): ((u32, u32), &str),
+    (size, screen): Screen,
     query: &str,
     region: &str,
 ) -> WebDriverResult<String> {
@@ -29,24 +34,20 @@ async fn find_layout_shifts(
     Ok(problems.iter().map(|problem| format!("{query}{screen} at {size:?}: {problem}\n")).collect())
 }
 
-#[tokio::test]
-#[ignore = "thorough"]
-async fn no_step_of_the_course_moves_a_card_or_truncates_text() -> Outcome {
+/// Each screen has its own test, because this takes minutes and tests run side by side.
+async fn assert_course_stays_still(screen: Screen) -> Outcome {
     let entries = LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES);
-    let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
     Window::LAPTOP
         .with_site(async |page| {
             let mut problems = String::new();
-            for (entry, screen) in sweep::sample(33, pairs) {
+            for entry in sweep::sample(33, entries) {
                 let (kind, region) = if entry.is_challenge() {
                     ("challenge", "Challenge")
                 } else {
                     ("lesson", "Guide")
                 };
 
-                // The width makes each URL unique, because a tab resumes its lesson at the same
-                // URL.
-                let query = format!("{kind}={}&width={}", entry.id, screen.0.0);
+                let query = format!("{kind}={}", entry.id);
                 problems += &find_layout_shifts(page, screen, &query, region).await?;
             }
             assert!(problems.is_empty(), "{problems}");
@@ -58,8 +59,32 @@ async fn no_step_of_the_course_moves_a_card_or_truncates_text() -> Outcome {
 /// Covers a phone and a short laptop. Projector mode has no suggestions.
 #[tokio::test]
 #[ignore = "thorough"]
+async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_short_laptop() -> Outcome {
+    assert_course_stays_still(SHORT_LAPTOP).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_phone() -> Outcome {
+    assert_course_stays_still(PHONE).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_projector() -> Outcome {
+    assert_course_stays_still(PROJECTOR).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_laptop() -> Outcome {
+    assert_course_stays_still(LAPTOP).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
 async fn following_the_suggestions_moves_no_card_and_truncates_no_text() -> Outcome {
-    for screen in sweep::sample(2, [SCREENS[1], SCREENS[0]]) {
+    for screen in sweep::sample(2, [PHONE, SHORT_LAPTOP]) {
         let path = async |page: &Page| {
             let problems =
                 find_layout_shifts(page, screen, "seed=3044&speed=1000", "What has just happened");
