@@ -41,6 +41,7 @@ fn a_named_clients_request_has_a_label() {
     run_command(&mut playground, "client Ada add");
 
     run_command(&mut playground, "as Ada get city");
+    playground.apply(Input::Pause).unwrap();
 
     let messages = playground.traffic().messages;
     let request = messages.iter().find(|message| message.shape == Shape::Request);
