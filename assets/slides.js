@@ -41,6 +41,7 @@
    * @property {boolean} isFromEnd Whether it last appeared while the deck was going backward.
    * @property {boolean} isPreloaded
    * @property {boolean} [hasMoved] Its response to the latest step.
+   * @property {boolean} [isHeldBack] Whether its loading has been stopped until it's needed.
    * @property {boolean} [hasSpoken]
    */
 
@@ -71,10 +72,31 @@
       if (!slide) {
         slide = { frame, status: "loading", isShown: false, visit: 0, isFromEnd: false, isPreloaded: false };
         known.set(frame, slide);
+        if (document.readyState === "loading" && frame.src.startsWith("file:")) holdBack(slide);
         sendState(slide);
       }
       return [slide];
     });
+  }
+
+  /**
+   * Chromium ignores `loading="lazy"` for local files, and would read the whole app once for each slide.
+   * @param {Slide} slide
+   */
+  function holdBack(slide) {
+    try {
+      slide.frame.contentWindow?.stop();
+      slide.isHeldBack = true;
+    } catch {
+      // The file has already begun to load, which puts the frame out of reach.
+    }
+  }
+
+  /** @param {Slide} slide */
+  function load(slide) {
+    slide.frame.loading = "eager";
+    if (slide.isHeldBack) slide.frame.contentWindow?.location.replace(slide.frame.src);
+    slide.isHeldBack = false;
   }
 
   /**
@@ -152,7 +174,7 @@
       if (slide.isShown) {
         slide.visit += 1;
         slide.isFromEnd = isGoingBack;
-        slide.frame.loading = "eager";
+        load(slide);
         lastShown = slide;
       } else {
         if (slide === inUse) inUse = undefined;
@@ -187,7 +209,7 @@
     const next = slides[lastShown ? slides.indexOf(lastShown) + 1 : 0];
     if (!next || next.isPreloaded) return;
     next.isPreloaded = true;
-    next.frame.loading = "eager";
+    load(next);
     sendState(next);
   }
 
@@ -375,7 +397,7 @@
   /** @param {Event} event */
   function onLoad({ target }) {
     const slide = allSlides().find(({ frame }) => frame === target);
-    if (!slide) return;
+    if (!slide || slide.isHeldBack) return;
 
     sendState(slide);
     setTimeout(() => {
@@ -392,6 +414,10 @@
 
   // Nothing here polls, so a deck that's at rest does no work.
   for (const type of ["scroll", "resize", "hashchange", "load", "transitionrun", "animationstart"]) addEventListener(type, refreshSoon, early);
-  new MutationObserver(refreshSoon).observe(document, { subtree: true, childList: true, attributes: true });
+  new MutationObserver(() => {
+    // A new frame can only be held back right away.
+    if (document.readyState === "loading") allSlides();
+    refreshSoon();
+  }).observe(document, { subtree: true, childList: true, attributes: true });
   refreshSoon();
 })();
