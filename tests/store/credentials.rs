@@ -121,11 +121,27 @@ impl Folder {
 
     /// Starts etcd with the certificate `name`. It trusts clients that `ca` has signed.
     fn start_etcd(&self, name: &str, ca: &str) -> SecureEtcd {
+        self.start_etcd_with_plain_port(
+            name,
+            ca,
+            "--listen-client-urls https://SECURE,http://PLAIN",
+        )
+    }
+
+    /// Like [`Self::start_etcd`], but the plain port only reports etcd's health. If it served
+    /// clients, etcd 3.5's JSON API would use it and wouldn't need the certificate.
+    fn start_https_only_etcd(&self, name: &str, ca: &str) -> SecureEtcd {
+        let listeners = "--listen-client-urls https://SECURE --listen-metrics-urls http://PLAIN";
+        self.start_etcd_with_plain_port(name, ca, listeners)
+    }
+
+    fn start_etcd_with_plain_port(&self, name: &str, ca: &str, listeners: &str) -> SecureEtcd {
         let [secure, plain, peer] = [(); 3].map(|()| free_address());
+        let listeners =
+            listeners.replace("SECURE", &secure.to_string()).replace("PLAIN", &plain.to_string());
         let flags = format!(
             "--data-dir {name}.etcd --listen-peer-urls http://{peer} --bcrypt-cost 4 \
-             --heartbeat-interval 10 --election-timeout 100 \
-             --listen-client-urls https://{secure},http://{plain} \
+             --heartbeat-interval 10 --election-timeout 100 {listeners} \
              --advertise-client-urls https://{secure} --cert-file {name}.pem --key-file {name}.key \
              --client-cert-auth --trusted-ca-file {ca}.pem"
         );
@@ -309,7 +325,7 @@ fn an_unusable_certificate_of_etcds_is_explained() {
     for (name, cause) in
         [("p521", "P-521"), ("short", "too short"), ("server", "clientAuth"), ("old", "version 1")]
     {
-        let etcd = folder.start_etcd(name, "ca");
+        let etcd = folder.start_https_only_etcd(name, "ca");
         folder.assert_fails(&folder.connect_arguments(&etcd, "ca", "good"), &[cause, "a new"]);
     }
 }
