@@ -45,7 +45,7 @@ fn a_named_clients_request_has_a_label() {
 
     let messages = playground.traffic().messages;
     let request = messages.iter().find(|message| message.shape == Shape::Request);
-    assert!(matches!(request.unwrap().content, MessageContent::Request(_)), "{request:?}");
+    assert_eq!(request.unwrap().content, MessageContent::Text("read city".to_string()));
 }
 
 #[test]
