@@ -8,12 +8,14 @@ use tokio::time::sleep;
 
 use crate::common::median;
 
-const VISITS: usize = 7;
+const VISITS: usize = 5;
 const SLIDES: usize = 10;
 
 /// The app's timers stop two seconds after its last work.
 const SETTLING_TIME: Duration = Duration::from_secs(3);
-const OBSERVATION_TIME: Duration = Duration::from_secs(5);
+const OBSERVATION_TIME: Duration = Duration::from_secs(2);
+/// An idle browser collects its garbage now and then, which the median leaves out.
+const OBSERVATIONS: usize = 7;
 
 /// Shows one section at a time, and notes when each slide is first ready.
 const DECK_SCRIPT: &str = "const startedAt = performance.now();
@@ -127,8 +129,13 @@ async fn busy_ms_per_second(page: &Page) -> Outcome<f64> {
     };
 
     sleep(SETTLING_TIME).await;
-    let before = task_seconds().await?;
-    sleep(OBSERVATION_TIME).await;
-    let busy_ms = (task_seconds().await? - before) * 1_000.0 / OBSERVATION_TIME.as_secs_f64();
+    let mut busy_micros = Vec::new();
+    for _ in 0..OBSERVATIONS {
+        let before = task_seconds().await?;
+        sleep(OBSERVATION_TIME).await;
+        busy_micros.push(((task_seconds().await? - before) * 1e6) as u64);
+    }
+
+    let busy_ms = median(busy_micros) as f64 / 1_000.0 / OBSERVATION_TIME.as_secs_f64();
     Ok((busy_ms * 10.0).round() / 10.0)
 }
