@@ -206,13 +206,14 @@ fn erasing_a_saved_snapshot_fails_and_blames_its_line() {
 
 #[test]
 #[ignore = "needs Go"]
-fn committing_without_a_majority_is_a_warning_that_blames_its_line() {
+fn committing_without_a_majority_is_inconclusive_and_blames_its_line() {
     let folder = lab_with_log();
 
-    let report = folder.variant_text("test . --part B --runs 2", "minority", 0);
+    let report = folder.variant_text("test . --part B --runs 2", "minority", 2);
 
     let commit_line = folder.line_containing(RAFT, "rf.commitIndex = length");
-    assert_contains_all(&report, &["on only 1 node, which is not a majority", &commit_line]);
+    let step = "on only 1 node, which is not a majority";
+    assert_contains_all(&report, &["INCONCLUSIVE", step, &commit_line]);
 }
 
 #[test]
