@@ -95,7 +95,7 @@ fn write(playground: &Playground, story: &Story) -> Option<String> {
     Some(text)
 }
 
-/// Parses the output of [`write`]. Returns `None` if it's damaged or belongs to another run.
+/// Parses the output of [`write()`]. Returns `None` if it's damaged or belongs to another run.
 fn read(playground: &Playground, text: &str) -> Option<Place> {
     let mut reader = Reader { words: text.split_whitespace(), playground };
     let expected_fingerprint = reader.number()?;
