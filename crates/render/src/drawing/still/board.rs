@@ -14,7 +14,7 @@ use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 use crate::geometry::slide::{Band, wrap};
 
-/// What each step of a board is about.
+/// The title of each step of a board.
 pub const BOARD_STEPS: [&str; 4] =
     ["The logs", "Can this happen?", "Who can win?", "Which entries are safe?"];
 
@@ -59,7 +59,8 @@ fn draw_logs(svg: &mut Svg, explanation: &Explanation, step: usize, height: f64)
     const MAX_PITCH: f64 = 68.0;
 
     let board = &explanation.board;
-    let (logs, naming) = (board.logs(), board.naming());
+    let logs = board.logs();
+    let naming = board.naming();
     let column_count = logs.iter().map(Vec::len).max().unwrap_or_default().max(1);
     let column_width = ((LOGS_WIDTH - NAMES_WIDTH) / column_count as f64).min(MAX_PITCH);
     let rows_room = height - 2.0 * (VERTICAL_MARGIN + LABEL_HEIGHT);

@@ -71,7 +71,7 @@ pub struct Step {
     pub count: usize,
 }
 
-/// What a still shows above its text.
+/// The part of a still above its text.
 #[derive(Clone, Debug, Default)]
 enum Picture {
     #[default]

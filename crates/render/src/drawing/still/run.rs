@@ -6,7 +6,7 @@ use kvorum_playground::{Input, Playground, Problem, Spot, demonstrations};
 
 use super::{Step, Still, Text};
 
-/// What a slide or a still says before the first caption.
+/// The text of a slide or a still until there is a caption.
 pub const NO_CAPTION: &str = "Nothing has happened yet.";
 
 /// Returns a still of each of these steps of the current branch. The first step is the run's start,
