@@ -56,7 +56,6 @@ async fn assert_course_stays_still(screen: Screen) -> Outcome {
         .await
 }
 
-/// Covers a phone and a short laptop. Projector mode has no suggestions.
 #[tokio::test]
 #[ignore = "thorough"]
 async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_short_laptop() -> Outcome {
@@ -81,6 +80,7 @@ async fn no_step_of_the_course_moves_a_card_or_truncates_text_on_a_laptop() -> O
     assert_course_stays_still(LAPTOP).await
 }
 
+/// Covers a phone and a short laptop. Projector mode has no suggestions.
 #[tokio::test]
 #[ignore = "thorough"]
 async fn following_the_suggestions_moves_no_card_and_truncates_no_text() -> Outcome {
