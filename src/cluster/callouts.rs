@@ -6,9 +6,9 @@
 //! knows where the messages are in each frame.
 
 use kvorum_playground::view::Shape;
+use kvorum_render::colors::hue;
 use kvorum_render::display_list::callouts::{LARGE_FONT_SIZE, TIMER_LABEL, TimerCallout};
 use kvorum_render::display_list::messages::FlyingMessage;
-use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Rem;
 use kvorum_render::geometry::layout::Rect;
 use web_sys::{Document, Element};

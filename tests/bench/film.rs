@@ -10,7 +10,7 @@ use std::path::Path;
 
 use color_quant::NeuQuant;
 use driver::{Outcome, Page};
-use kvorum_render::drawing::film::{Animation, SIZE};
+use kvorum_export::film::{Animation, SIZE};
 use serde_json::json;
 use similarity::decode_png;
 

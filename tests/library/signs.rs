@@ -1,7 +1,7 @@
 //! The SVG signs for messages, roles, and marks must be well formed and fit their space.
 
 use kvorum_playground::view::{MarkKind, RoleView, Shape, Status};
-use kvorum_render::drawing::colors::Colors;
+use kvorum_render::colors::Colors;
 use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::signs::{self, Color, Sign};
 use regex::Regex;

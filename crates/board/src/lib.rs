@@ -41,6 +41,10 @@ pub const MAX_NODES: usize = 9;
 pub const MAX_ENTRIES: usize = 20;
 pub const MAX_TERM: Term = 20;
 
+/// The title of each step of a board.
+pub const BOARD_STEPS: [&str; 4] =
+    ["The logs", "Can this happen?", "Who can win?", "Which entries are safe?"];
+
 /// The logs of a cluster, within the limits above.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Board {

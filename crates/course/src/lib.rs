@@ -8,11 +8,11 @@
 //!
 //! - `course_file/` parses the files of lessons and challenges.
 //! - `catalog/` lists the built-in lessons, challenges, counterexamples, and incidents.
-//! - `lesson/` takes a student through a lesson, and `class/` puts its questions to a class.
+//! - `lesson/` takes a student through a lesson.
 //! - `walkthrough/` records, shares, and stores a teacher's own lessons.
 //! - `challenge/` grades and builds challenges, and `attempt/` follows a student's work on one.
 //! - `exercises/` has the programming exercises, and `protocols/` has the alternatives to Raft.
-//! - `homework/` defines assignments and submissions, and `grading/` turns them into grades.
+//! - `homework/` defines assignments and submissions.
 //! - `help_search/` searches the course for the answer to a question.
 //!
 //! # Course files
@@ -41,9 +41,7 @@
 //! built-in challenges.
 //!
 //! Homework is exchanged as links. The teacher hands out an [`Assignment`], and each student
-//! submits an [`SubmittedWork`]. [`Submissions`] extracts these links from the files that a class has
-//! handed in, and [`SubmissionGrader`] grades them. The [`Gradebook`] adds up each
-//! student's points.
+//! submits a [`SubmittedWork`]. The `grading` crate turns a class's submissions into grades.
 //!
 //! # Which type runs what
 //!
@@ -60,10 +58,6 @@
 //! - [`Grader`] tracks a challenge's goals in a run that may still grow or be rewound.
 //! - [`Grading`] grades one finished run. It checks the run's start and actions, and then replays
 //!   it with a `Grader`.
-//! - [`SubmissionGrader`] grades a whole class's submissions for any kind of task. It knows the
-//!   assignment and the students, and it notices copies.
-//! - [`PendingGrade`] is the remaining work on one of those submissions. It uses a `Grading` for a
-//!   challenge, and a `PendingPracticeGrade` for a set of practice problems.
 //!
 //! # Other material
 //!
@@ -78,11 +72,8 @@
 mod attempt;
 mod catalog;
 mod challenge;
-mod class;
 mod course_file;
-mod csv_table;
 mod exercises;
-mod grading;
 mod help_search;
 mod homework;
 mod lecture_plans;
@@ -106,63 +97,37 @@ pub use crate::challenge::builder::{
 pub use crate::challenge::facts::{Fact, facts};
 pub use crate::challenge::grading::{Grade, Grader, Grading, GradingError, SolutionPoint, grade};
 pub use crate::challenge::soundness::{SoundnessError, check_challenge, try_solution};
-pub use crate::class::lesson_questions::{LessonQuestions, question_of};
-pub use crate::class::tallies::Tallies;
 pub use crate::course_file::challenge::{Challenge, Goal, GoalTiming, Script, Start};
 pub use crate::course_file::directives::MAX_TEXT_CHARS;
 pub use crate::course_file::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
 pub use crate::course_file::subject::Show;
 pub use crate::course_file::{CourseError, CourseFile};
-pub use crate::csv_table::{CsvStyle, optional_cell};
 pub use crate::exercises::{
-    Clue, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT,
-    TRIALS_PER_EXERCISE, Verdict,
+    Clue, CodeFingerprint, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, KILL_TIMEOUT,
+    TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict,
 };
-pub use crate::grading::gradebook::Gradebook;
-pub use crate::grading::gradescope::{gradescope_results, gradescope_uploaders};
-pub use crate::grading::hard_tasks::HardTask;
-pub use crate::grading::misconceptions::CommonMisconception;
-pub use crate::grading::platform_sheet::{
-    FillOptions, FilledSheet, GradeSheet, Platform, Scaling, ScalingQuestion, SheetError,
-};
-pub use crate::grading::student::{Mark, Student};
-pub use crate::grading::submissions::export::{
-    ListedSubmission, listed_submissions, submissions_as_csv, submissions_as_json,
-};
-pub use crate::grading::submissions::graded::{
-    ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
-};
-pub use crate::grading::submissions::grader::SubmissionGrader;
-pub use crate::grading::submissions::identity::Identity;
-pub use crate::grading::submissions::pending::PendingGrade;
-pub use crate::grading::submissions::practice::{CheckedAnswer, PracticeResult};
-pub use crate::grading::submissions::score::{
-    InvalidPoints, PASSING_PERCENT, PointValues, Points, Score, pass_mark_message,
-};
-pub use crate::grading::submissions::skipped::SkipReason;
-pub use crate::grading::submissions::{
-    MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
-};
-pub use crate::grading::tasks::{Task, assigned_tasks, task_title};
 pub use crate::help_search::faq::CommonQuestion;
 pub use crate::help_search::{CourseSearch, Passage, SearchResults};
 pub use crate::homework::effort::Effort;
-pub use crate::homework::practice::{AssignedSet, PracticeSubmission};
+pub use crate::homework::names;
+pub use crate::homework::practice::{
+    AssignedSet, PASSING_PERCENT, PracticeSubmission, pass_mark_message,
+};
 pub use crate::homework::record::sign_in::{SignIn, SignInQuestion};
 pub use crate::homework::record::store::{RecordId, RecordStorage, Records, StorageProblem};
 pub use crate::homework::record::{Help, Record, RecordUpdate};
 pub use crate::homework::solutions::Solutions;
 pub use crate::homework::stopwatch::Stopwatch;
 pub use crate::homework::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, BadHomework, MAX_ASSIGNMENT_PARTS, Part,
-    SubmittedRun, SubmittedWork, Work, homework_in,
+    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, BadHomework, MAX_ASSIGNMENT_PARTS,
+    MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, Part, SubmittedRun, SubmittedWork, Work,
+    homework_in,
 };
 pub use crate::lecture_plans::{LECTURE_PLANS, LecturePart, LecturePlan};
 pub use crate::lesson::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 pub use crate::lesson::check::{
     LessonMistake, LessonMistakes, check_lesson, check_lesson_in, check_steps,
 };
-pub use crate::lesson::feedback::class_feedback;
 pub use crate::lesson::player::Player;
 pub use crate::lesson::practice_worksheet::{PracticeWorksheet, WorksheetProblem, WorksheetTable};
 pub use crate::lesson::quiz::{Quiz, QuizScore};

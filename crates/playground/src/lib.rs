@@ -31,7 +31,6 @@ mod permission;
 pub mod projection;
 pub mod real_clients;
 mod reducer;
-pub mod search;
 mod served;
 mod story;
 pub mod view;

@@ -8,16 +8,15 @@
 //! - [`content`] chooses the keys, values, notes, and explanations to show.
 //! - [`display_list`] describes a diagram as a list of shapes that can be drawn on a canvas or as
 //!   SVG.
-//! - [`drawing`] creates SVG images, stills, animations, and a lesson's deck and printable sheets.
+//! - [`colors`] reads the themes' colors, and [`thumbnail`] draws a tiny picture of a cluster.
 //!
-//! This crate depends on the `playground` and `course` crates, rather than the other way around,
-//! because pictures are drawn from a run's history and printable sheets are built from the course
-//! material.
+//! Exported pictures are drawn in the `export` crate.
 
+pub mod colors;
 pub mod content;
 pub mod display_list;
-pub mod drawing;
 pub mod format;
 pub mod geometry;
 #[cfg(test)]
 mod tests;
+pub mod thumbnail;

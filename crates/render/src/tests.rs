@@ -1,8 +1,5 @@
 //! Runs random commands and checks, in every frame, that the cluster view agrees with the caption.
 
-mod client_cards;
-mod failed_conditions;
-mod slides;
 mod subjects;
 
 use kvorum_determinism::rng::Rng;

@@ -24,9 +24,11 @@
 //! - `shrink/` reduces a failing run to a small counterexample.
 //! - `statistics/` adds up what the runs of a search tested and found.
 //! - `steered/` contains the steered search.
+//! - [`background`] divides a search among the app's workers.
 //!
 //! The `kvorum_diagnosis` crate finds the lines in a user's program that led to a failure.
 
+pub mod background;
 mod confirmation;
 pub mod faults;
 mod replay;

@@ -7,13 +7,13 @@
 const MIN_SHRINK_BYTES: usize = 256 << 10;
 
 /// An iterator over a vector's items that shrinks the vector as it goes.
-pub(crate) struct Draining<T> {
+pub struct Draining<T> {
     /// The remaining items in reverse order, because a vector can only shrink at its end.
     reversed: Vec<T>,
 }
 
 /// Iterates over `items` in order, gradually freeing their memory.
-pub(crate) fn draining<T>(mut items: Vec<T>) -> Draining<T> {
+pub fn draining<T>(mut items: Vec<T>) -> Draining<T> {
     items.reverse();
     Draining { reversed: items }
 }

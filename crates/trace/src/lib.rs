@@ -5,11 +5,11 @@
 //! these events to work out the state at a given moment, and treats anything that wasn't observed
 //! as unknown. [`Observation`] keeps the history, which lets you rewind in the app while the
 //! cluster keeps running. This crate doesn't need a browser or a network, because `kvorum_process`
-//! does the work of watching the processes and their traffic.
+//! does the work of watching the processes and their traffic, and `kvorum_import` converts logs
+//! into traces.
 //!
 //! Start with `format/`, which defines a trace, and then read `cluster/`. The main modules are:
 //!
-//! - `import/` converts logs and the output of other tools into traces.
 //! - `simulated.rs` writes a trace of a simulated run.
 //! - `dialect/` recognizes the Raft messages that a program sends.
 //! - `cluster/` infers the state of the nodes from a trace, and checks a script's expectations.
@@ -25,9 +25,8 @@ mod causes;
 mod checks;
 pub mod cluster;
 mod dialect;
-mod draining;
+pub mod draining;
 pub mod format;
-pub mod import;
 mod leadership;
 mod observation;
 pub mod simulated;
@@ -40,7 +39,6 @@ pub use dialect::{Dialect, Interpreter, LearnedNames};
 pub use format::message::{Entry, Kind, RaftMessage};
 pub use format::time_precision::TimePrecision;
 pub use format::{FromObserver, FromPage, Report, Role, TraceError, TraceEvent, TraceEventKind};
-pub use import::read as read_raft_trace;
 pub use leadership::LeaderChange;
 pub use leadership::beliefs::Phase;
 pub use leadership::clue::Clue;

@@ -3,8 +3,8 @@
 
 use kvorum_course::{Caption, Outcome, Question, StepProblem};
 use kvorum_playground::view::StoryPage;
-use kvorum_render::drawing::still::NO_CAPTION;
 use kvorum_render::format::sentences::{abridged, sentence};
+use kvorum_render::format::words::NO_CAPTION;
 
 use crate::features::course::story::needs_caption;
 use crate::model::guide::is_lesson_disturbed;

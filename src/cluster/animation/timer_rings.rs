@@ -6,7 +6,7 @@
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::{Pulse, Traffic};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::colors::hue;
+use kvorum_render::colors::hue;
 use kvorum_render::format::decimals::Fixed;
 use web_sys::{Document, Element};
 

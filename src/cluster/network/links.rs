@@ -5,9 +5,9 @@
 
 use std::rc::Rc;
 
+use kvorum_render::colors::hue;
 use kvorum_render::display_list::cluster_view::{Network, network as display_list};
 use kvorum_render::display_list::{DisplayList, Item, Paint};
-use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
 use yew::{Html, Properties, component, html, use_mut_ref};

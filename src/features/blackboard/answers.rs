@@ -3,8 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_board::{Ballot, Ending, Explanation, Fate, UnsafeEntry};
-use kvorum_render::drawing::still::BOARD_STEPS;
+use kvorum_board::{BOARD_STEPS, Ballot, Ending, Explanation, Fate, UnsafeEntry};
 use yew::{Html, Properties, component, html};
 
 use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::class_feedback;
+use kvorum_class::class_feedback;
 use kvorum_render::format::sentences::sentence;
 use kvorum_server_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};

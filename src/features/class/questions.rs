@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::Tallies;
+use kvorum_class::Tallies;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::sentences::sentence;

@@ -1,6 +1,7 @@
 //! Collects a class's homework submissions from files that the user opens or drops.
 
-use kvorum_course::{MAX_SUBMISSION_BYTES, SkipReason, Submissions};
+use kvorum_course::MAX_SUBMISSION_BYTES;
+use kvorum_grading::{SkipReason, Submissions};
 use kvorum_handout::is_handout;
 use kvorum_script::text::decode_lossy;
 use wasm_bindgen_futures::spawn_local;

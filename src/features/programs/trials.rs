@@ -9,10 +9,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum_course::{
-    ExerciseProgram, KILL_TIMEOUT, Submission, SubmissionGrader, TIME_LIMIT, TRIALS_PER_EXERCISE,
-    Verdict,
-};
+use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict};
+use kvorum_grading::{Submission, SubmissionGrader};
 use yew::Callback;
 
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, worker_count};

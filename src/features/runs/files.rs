@@ -4,16 +4,14 @@
 //! by their contents rather than their names, in [`open_text`].
 
 use gloo_events::{EventListener, EventListenerOptions};
-use kvorum_course::{
-    ANSWER_MARK, BadHomework, CourseFile, Submissions, SubmittedWork, homework_in,
-};
+use kvorum_course::{ANSWER_MARK, BadHomework, CourseFile, SubmittedWork, homework_in};
+use kvorum_grading::Submissions;
 use kvorum_handout::is_handout;
+use kvorum_import::{is_log, is_trace};
 use kvorum_playground::{Archive, Bookmark, Input, MAX_SAVED_RUN_BYTES, RUN_MARK, SavedRun};
 use kvorum_render::format::address::BoardLink;
 use kvorum_script::parse_script;
 use kvorum_script::text::{decode, decode_lossy};
-use kvorum_trace::import::is_log;
-use kvorum_trace::import::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
 use kvorum_trace::{Observation, format};
 use wasm_bindgen::{JsCast, JsValue};
@@ -255,7 +253,7 @@ fn open_run_with_base(session: &Session, text: &str) {
 }
 
 fn open_trace(session: &Session, text: &str) {
-    match Observation::of_file(text) {
+    match kvorum_import::open(text) {
         Ok(recording) => session.send(ObservedEvent::Recording(Box::new(recording))),
         Err(error) => session.show_error(&error),
     }

@@ -5,11 +5,11 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_export::film;
+use kvorum_export::film::Animation;
+use kvorum_export::still::Still;
 use kvorum_playground::Film;
-use kvorum_render::drawing::colors::Theme;
-use kvorum_render::drawing::film;
-use kvorum_render::drawing::film::Animation;
-use kvorum_render::drawing::still::Still;
+use kvorum_render::colors::Theme;
 use kvorum_render::geometry::slide;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;

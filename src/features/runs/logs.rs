@@ -1,10 +1,9 @@
 //! Opens several files at once, either as a cluster's logs or as a class's submissions.
 
-use kvorum_course::Submissions;
+use kvorum_grading::Submissions;
+use kvorum_import::{LogFile, import_dropped};
 use kvorum_script::text::{InvalidText, decode_lossy};
-use kvorum_trace::Observation;
 use kvorum_trace::format::MAX_TRACE_BYTES;
-use kvorum_trace::import::{LogFile, import_dropped};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
@@ -36,8 +35,7 @@ pub(super) fn merge_or_grade(session: Session, files: Vec<File>) {
         let Some(import) = import_dropped(&logs) else {
             return read_submission_files(session, files);
         };
-        let merged = import
-            .and_then(|import| Observation::of_import(import).map_err(|error| error.to_string()));
+        let merged = import.and_then(|import| import.open().map_err(|error| error.to_string()));
 
         // Don't replace a run that the user opened or started in the meantime.
         if session.state().run_ids() != run_ids_before {

@@ -1,7 +1,7 @@
 //! Exports a view of the run as an SVG or PNG picture.
 
+use kvorum_export::picture::{Picture, PictureOptions};
 use kvorum_playground::DiffBase;
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, MouseEvent};

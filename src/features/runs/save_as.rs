@@ -1,8 +1,8 @@
 //! The *Save as…* list, which exports the run in formats that other tools can read.
 
 use gloo_timers::future::TimeoutFuture;
+use kvorum_export::storyboard::storyboard;
 use kvorum_playground::Format;
-use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;

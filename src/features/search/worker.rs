@@ -5,7 +5,7 @@
 //! or an exercise's [`trials`]. The worker then sends reports until the app terminates it. The
 //! app's side is in [`crate::browser::worker_handle`].
 
-use kvorum_playground::search::worker_task::WorkerTask;
+use kvorum_search::background::worker_task::WorkerTask;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};

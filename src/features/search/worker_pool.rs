@@ -2,18 +2,18 @@
 //!
 //! The workers divide the seeds among themselves. When one finds a counterexample, the others are
 //! stopped while it shrinks the run, which the app then opens. This module only starts and stops
-//! workers. The search itself is in [`kvorum_playground::search::shard`], and
-//! [`kvorum_playground::search::coordinator`] decides what to do with each report.
+//! workers. The search itself is in [`kvorum_search::background::shard`], and
+//! [`kvorum_search::background::coordinator`] decides what to do with each report.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::search::coordinator::{
+use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
+use kvorum_search::background::coordinator::{
     Coordinator, SearchPhase, SearchUpdate, Status, WorkerId,
 };
-use kvorum_playground::search::shard::Search;
-use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
+use kvorum_search::background::shard::Search;
 use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::clock;

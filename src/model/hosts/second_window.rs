@@ -1,6 +1,6 @@
 //! Connects the second window to the rest of the app: the run, the class, and the tab's storage.
 
-use kvorum_course::question_of;
+use kvorum_class::question_of;
 use kvorum_server_protocol::ClassView;
 
 use crate::features::class::state::{Context, Request, WindowEvent};

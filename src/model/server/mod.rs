@@ -15,7 +15,8 @@ pub(crate) mod store;
 
 use std::rc::Rc;
 
-use kvorum_course::{Entry, LessonQuestions};
+use kvorum_class::LessonQuestions;
+use kvorum_course::Entry;
 use kvorum_playground::{Input, SavedRun};
 use kvorum_script::RealClient;
 use kvorum_server_protocol::{

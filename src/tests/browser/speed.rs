@@ -5,10 +5,10 @@
 use kvorum_board::{Board, FIGURES};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::Rule;
 use kvorum_script::{Question, Runner, spin};
+use kvorum_search::background::shard::{Search, Shard, WorkerReport};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::{console_log, wasm_bindgen_test};
 use web_sys::HtmlElement;

@@ -146,7 +146,7 @@ fn every_lesson_and_challenge_has_a_thumbnail_without_the_javascript_engine() {
 fn the_thumbnail_of_the_lock_lesson_marks_only_the_outdated_holder() {
     let views = thumbnail_views(ThumbnailScene::Course(Entry::named("locks").unwrap()));
 
-    let svg = kvorum_render::drawing::thumbnail::thumbnail(&views);
+    let svg = kvorum_render::thumbnail::thumbnail(&views);
 
     assert!(svg.contains(">A</text>") && svg.contains(">B</text>"), "{svg}");
     assert_eq!(svg.matches("stroke='var(--fault)'").count(), 1, "{svg}");

@@ -3,7 +3,7 @@
 //! We simulate color blindness with the matrices of Machado, Oliveira, and Fernandes (2009) at full
 //! severity, and measure differences in Oklab, where about 0.02 is just noticeable.
 
-use kvorum_render::drawing::colors::{Colors, TERM_HUES};
+use kvorum_render::colors::{Colors, TERM_HUES};
 
 /// A color's red, green, and blue light, without gamma.
 type Linear = [f64; 3];

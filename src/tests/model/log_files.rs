@@ -1,8 +1,7 @@
 //! Opening a real cluster's log file.
 
+use kvorum_import::is_trace;
 use kvorum_raft::NodeId;
-use kvorum_trace::Observation;
-use kvorum_trace::import::is_trace;
 
 use super::paused_after;
 use crate::model::run::observed::ObservedEvent;
@@ -15,7 +14,7 @@ fn an_etcd_log_plays_from_its_start_and_explains_why_the_leader_changed() {
     let mut world = paused_after(&[], false);
     assert!(is_trace(SLOW_DISK_LOG), "a dropped log has to be recognized");
 
-    let recording = Observation::of_file(SLOW_DISK_LOG).expect("a readable log");
+    let recording = kvorum_import::open(SLOW_DISK_LOG).expect("a readable log");
     world.send(ObservedEvent::Recording(Box::new(recording)));
 
     let notice = world.state.notice().expect("an introduction").text;

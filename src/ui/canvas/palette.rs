@@ -11,7 +11,7 @@ use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};
 
 use crate::browser::dom;
 
-pub(crate) use kvorum_render::drawing::colors::{TERM_HUES, hue};
+pub(crate) use kvorum_render::colors::{TERM_HUES, hue};
 
 /// The current theme's colors and fonts, as strings that a canvas accepts.
 #[derive(Clone, Debug, Default, PartialEq)]

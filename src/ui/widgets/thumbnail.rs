@@ -6,7 +6,7 @@
 use std::cell::{Cell, RefCell};
 
 use kvorum_course::{ThumbnailRunner, ThumbnailScene};
-use kvorum_render::drawing::thumbnail::thumbnail;
+use kvorum_render::thumbnail::thumbnail;
 use wasm_bindgen_futures::spawn_local;
 use yew::{
     AttrValue, Callback, Html, NodeRef, Properties, component, html, use_effect_with,

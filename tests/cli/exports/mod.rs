@@ -8,10 +8,10 @@ mod stills;
 
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
+use kvorum_export::picture::{Picture, PictureOptions};
+use kvorum_export::storyboard::storyboard;
 use kvorum_playground::formats::TooLong;
 use kvorum_playground::{Format, Input, Playground, Speed};
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_render::drawing::storyboard::storyboard;
 
 use crate::binary;
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_export::cluster_view::{PICTURE, cluster_view};
+use kvorum_export::film::{Animation, SIZE, frame};
+use kvorum_export::picture::{Picture, PictureOptions};
+use kvorum_export::storyboard::storyboard;
 use kvorum_playground::{Exportable, Input, Playground, Speed};
 use kvorum_render::content::label_messages;
 use kvorum_render::display_list::messages::{MessageDisplayOptions, messages};
-use kvorum_render::drawing::cluster_view::{PICTURE, cluster_view};
-use kvorum_render::drawing::film::{Animation, SIZE, frame};
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::signs;

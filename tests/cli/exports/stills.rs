@@ -2,10 +2,10 @@
 
 use expect_test::expect;
 use kvorum_course::{Entry, Lesson, LessonTranscript};
+use kvorum_export::still::{Still, demonstration_stills, lesson_stills};
 use kvorum_playground::Playground;
 use kvorum_playground::director::Demonstration;
-use kvorum_render::drawing::colors::{Colors, Theme};
-use kvorum_render::drawing::still::{Still, demonstration_stills, lesson_stills};
+use kvorum_render::colors::{Colors, Theme};
 use roxmltree::{Document, Node};
 
 use crate::folder::{Folder, assert_contains_all};

@@ -4,10 +4,13 @@ use std::rc::Rc;
 
 use expect_test::expect;
 use kvorum_course::{
-    Assignment, Attempt, Challenge, CsvStyle, Entry, ExerciseResult, Failure, Gradebook,
-    GradedSubmission, Mark, Part, PointValues, Slug, SubmissionGrader, Submissions, SubmittedWork,
-    TaskResult, try_solution,
+    Assignment, Attempt, Challenge, Entry, Part, Slug, SubmittedWork, try_solution,
 };
+use kvorum_grading::{
+    ExerciseResult, Failure, Gradebook, GradedSubmission, Mark, PointValues, SubmissionGrader,
+    Submissions, TaskResult,
+};
+use kvorum_playground::formats::csv_table::CsvStyle;
 use kvorum_playground::{Input, Playground};
 
 use crate::teacher_tools::parse_csv;

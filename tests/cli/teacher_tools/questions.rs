@@ -1,7 +1,7 @@
 //! Prepared questions, and how classes answered.
 
 use expect_test::expect;
-use kvorum_course::Tallies;
+use kvorum_class::Tallies;
 use kvorum_script::text::decode;
 use kvorum_server_protocol::{ClassQuestion, Command, HostView, Person, PreparedQuestion};
 use proptest::prelude::proptest;

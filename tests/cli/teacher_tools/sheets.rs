@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use expect_test::expect;
 use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
-use kvorum_render::drawing::escaped;
-use kvorum_render::drawing::lesson::sheet::{Reader, sheet};
+use kvorum_export::lesson::sheet::{Reader, sheet};
+use kvorum_render::format::markup::escaped;
 use roxmltree::{Document, Node, ParsingOptions};
 
 fn worksheet_for(text: &str) -> Result<Worksheet, String> {

@@ -4,7 +4,8 @@ use std::path::Path;
 use std::rc::Rc;
 
 use driver::{Outcome, Window};
-use kvorum_course::{CHALLENGES, Challenge, Entry, SubmittedWork, task_title, try_solution};
+use kvorum_course::{CHALLENGES, Challenge, Entry, SubmittedWork, try_solution};
+use kvorum_grading::task_title;
 use serde_json::{Value, json};
 use test_support::sweep;
 

@@ -312,7 +312,7 @@ async fn a_hebrew_caption_runs_right_to_left_in_the_app_and_in_a_deck() -> Outco
             let lesson = kvorum_course::Lesson::parse(HEBREW)?;
             let played = kvorum_course::LessonTranscript::run(&lesson).steps;
             let file = files::output_path("votes.html");
-            std::fs::write(&file, kvorum_render::drawing::lesson::deck::deck(&lesson, &played))?;
+            std::fs::write(&file, kvorum_export::lesson::deck::deck(&lesson, &played))?;
             page.load_url(&format!("file://{}", file.display())).await?;
             let is_loaded =
                 "() => location.protocol === 'file:' && document.readyState === 'complete'";

@@ -2,7 +2,7 @@
 
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{LESSONS, Lesson, Worksheet};
-use kvorum_render::drawing::lesson::sheet::{Reader, sheet};
+use kvorum_export::lesson::sheet::{Reader, sheet};
 use serde_json::json;
 
 /// The width between the margins of A4 paper, in CSS pixels.

@@ -2,10 +2,10 @@
 
 use expect_test::expect;
 use kvorum_determinism::time::Time;
+use kvorum_export::picture::{Picture, PictureOptions};
 use kvorum_playground::view::MarkKind;
 use kvorum_playground::{BadLink, Exportable, Format, Input, ViewSource};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_trace::format::{Status, TraceEvent, TraceEventKind};
 use kvorum_trace::{Cluster, Observation, Source, format};
 

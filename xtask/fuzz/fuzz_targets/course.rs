@@ -2,14 +2,14 @@
 //! panic, and assignments and progress must survive a round trip.
 #![no_main]
 
-use kvorum_course::{SubmittedWork, Assignment, CourseFile, Part, Record};
+use kvorum_course::{Assignment, CourseFile, Part, Record, SubmittedWork};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let _ = CourseFile::parse(text);
     let _ = Assignment::parse(text);
     let _ = SubmittedWork::parse(text);
     let _ = kvorum_server_protocol::PreparedQuestion::read_all(text);
-    let _ = kvorum_course::Tallies::parse(text);
+    let _ = kvorum_class::Tallies::parse(text);
 
     if let Some(record) = Record::parse(text) {
         assert_eq!(Record::parse(&record.to_text()), Some(record));

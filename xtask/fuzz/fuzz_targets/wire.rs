@@ -20,7 +20,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     }
 
     if let Ok(text) = std::str::from_utf8(bytes)
-        && let Ok(observation) = Observation::of_file(text)
+        && let Ok(observation) = kvorum_import::open(text)
     {
         let _ = (observation.view(), observation.traffic(), observation.spacetime());
     }

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use kvorum_determinism::text::counts::{counted, grouped};
-use kvorum_raft::store::Word;
-use kvorum_trace::format::{MAX_TRACE_BYTES, TraceError};
-use kvorum_trace::import::{
+use kvorum_import::{
     Import, ImportError, JSON_LAYOUT_HINT, LogFile, Omissions, Options, Patterns,
     WHOLE_SECONDS_NOTE,
 };
-use kvorum_trace::{Dialect, Observation, TraceEvent, format, import};
+use kvorum_raft::store::Word;
+use kvorum_trace::format::{MAX_TRACE_BYTES, TraceError};
+use kvorum_trace::{Dialect, Observation, TraceEvent, format};
 
 use crate::files;
 use crate::files::hints::{FileKind, import_folder_error, wrong_command_hint};
@@ -106,7 +106,7 @@ fn import_logs(args: &ImportArgs) -> Result<(Import, String)> {
     let texts = read_logs(&args.files)?;
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
 
-    let (mut import, omissions) = import::import_with_omissions(&logs, &options)
+    let (mut import, omissions) = kvorum_import::import_with_omissions(&logs, &options)
         .map_err(|error| anyhow!(explain_error(&error, args, &logs)))?;
     if omissions.lacks_fractions {
         import.notes.push(WHOLE_SECONDS_NOTE.to_string());
@@ -207,7 +207,7 @@ fn explain_unrecognized_logs(
         );
     }
 
-    if let Some(log) = logs.iter().find(|log| import::is_trace(log.text)) {
+    if let Some(log) = logs.iter().find(|log| kvorum_import::is_trace(log.text)) {
         if format::is_native_trace(log.text) {
             return format!("{} is already a trace. Use `kvorum replay` to check it.", log.name);
         }

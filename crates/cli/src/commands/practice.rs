@@ -6,11 +6,11 @@ use std::process::ExitCode;
 use anyhow::{Result, anyhow, bail};
 use clap::Args;
 use kvorum_course::PracticeWorksheet;
+use kvorum_export::lesson::sheet::Reader;
+use kvorum_export::lesson::sheet::practice::practice_sheet;
 use kvorum_practice::{
     DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, MAX_COUNT, Problem, ProblemSet, VERSION,
 };
-use kvorum_render::drawing::lesson::sheet::Reader;
-use kvorum_render::drawing::lesson::sheet::practice::practice_sheet;
 
 use crate::output::exit::CommandResult;
 use crate::output::{say, try_print_error};

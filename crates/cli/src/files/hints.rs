@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Error, anyhow};
 use kvorum_lab::Lab;
-use kvorum_trace::import;
 
 use crate::files;
 use crate::output::quoted;
@@ -46,7 +45,7 @@ impl FileKind {
             _ if is_executable_or_binary => None,
             "kvorum" => Some(Self::Script),
             "log" => Some(Self::Log),
-            _ => import::is_log(&text).then_some(Self::Log),
+            _ => kvorum_import::is_log(&text).then_some(Self::Log),
         }
     }
 

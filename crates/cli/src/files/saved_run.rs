@@ -6,10 +6,10 @@ use std::path::Path;
 use anyhow::{Context, Error, Result, bail, ensure};
 use kvorum_course::{ANSWER_MARK, SubmittedWork};
 use kvorum_determinism::text::counts::grouped;
+use kvorum_import::is_trace;
 use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK, SavedRun};
 use kvorum_script::{Failure, Runner, parse_script};
 use kvorum_trace::Observation;
-use kvorum_trace::import::is_trace;
 use kvorum_trace::simulated::embedded_trace;
 
 use crate::files::{self, MAX_TEXT_BYTES, saved_modules};
@@ -86,7 +86,7 @@ fn open_trace_link(link: &str, to_end: bool) -> Result<OpenedRun> {
 }
 
 fn open_trace_text(text: &str) -> Result<OpenedRun> {
-    let trace = Observation::of_file(text)?;
+    let trace = kvorum_import::open(text)?;
     Ok(OpenedRun::Trace(Box::new(trace.at_end())))
 }
 

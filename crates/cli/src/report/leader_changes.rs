@@ -2,8 +2,8 @@
 //! node's log is divided into phases, during which its knowledge of the leader stayed the same.
 
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_import::format_date;
 use kvorum_trace::format::System;
-use kvorum_trace::import::format_date;
 use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation, Phase, TimePrecision};
 use serde_json::{Value, json};
 

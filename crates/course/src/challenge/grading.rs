@@ -360,7 +360,7 @@ impl Grading {
     }
 
     /// Whether the actions so far have such arbitrary timing that an identical run must be a copy.
-    pub(crate) fn has_distinctive_timing(&self) -> bool {
+    pub fn has_distinctive_timing(&self) -> bool {
         self.grader.timing.is_distinctive()
     }
 
@@ -394,7 +394,7 @@ pub fn grade(
 
 impl Challenge {
     /// Returns the descriptions of the goals that `grade` marks as unmet.
-    pub(crate) fn missed_goals(&self, grade: &Grade) -> Vec<String> {
+    pub fn missed_goals(&self, grade: &Grade) -> Vec<String> {
         let goals = self.goals.iter().zip(&grade.goals);
         goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.description.clone()).collect()
     }

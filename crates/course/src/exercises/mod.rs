@@ -39,7 +39,7 @@ use crate::course_file::lesson::Slug;
 use crate::exercises::scenarios::ExerciseScenario;
 
 pub use crate::exercises::clues::Clue;
-pub(super) use similarity::CodeFingerprint;
+pub use similarity::CodeFingerprint;
 pub use table::EXERCISES;
 pub use verdict::{
     ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict,
@@ -110,7 +110,7 @@ impl Exercise {
 
     /// A heading such as `Stage 3: Elect a leader`. This form must not change, because it's part of
     /// the hashed programs and it names the exercise in exported grades.
-    pub(crate) fn stable_heading(&self) -> String {
+    pub fn stable_heading(&self) -> String {
         format!("Stage {}: {}", self.number, self.title)
     }
 
@@ -143,7 +143,7 @@ impl Exercise {
 
     /// Whether a program is a copy of the app's example `raft.js`, which would pass any of the
     /// exercises about Raft.
-    pub(super) fn is_example_program(&self, program: &str) -> bool {
+    pub fn is_example_program(&self, program: &str) -> bool {
         if self.number < FIRST_RAFT_EXERCISE {
             return false;
         }

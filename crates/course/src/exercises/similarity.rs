@@ -22,10 +22,10 @@ const KEYWORDS: &str = "break case continue default delete do else false for fun
 
 /// A hash that is equal for programs that differ only in names, comments, and layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct CodeFingerprint(u64);
+pub struct CodeFingerprint(u64);
 
 impl CodeFingerprint {
-    pub(crate) fn of(program: &str) -> Self {
+    pub fn of(program: &str) -> Self {
         // Fields and methods are numbered in the order of their first use, so that renaming them
         // doesn't change the hash.
         let mut field_numbers = BTreeMap::new();
@@ -44,7 +44,7 @@ impl CodeFingerprint {
     }
 
     /// Whether two students would be unlikely to write this program independently.
-    pub(crate) fn is_distinctive(exercise: &Exercise, program: &str) -> bool {
+    pub fn is_distinctive(exercise: &Exercise, program: &str) -> bool {
         differs_by(program, &exercise.start(), MIN_TOKENS_FROM_STARTER)
             && differs_by(program, &exercise.solution(), MIN_TOKENS_FROM_SOLUTION)
     }

@@ -7,7 +7,7 @@
 //! set contains responses (`practice.rs`).
 
 pub(crate) mod effort;
-pub(crate) mod names;
+pub mod names;
 mod old_digests;
 pub(crate) mod practice;
 mod programs;
@@ -37,6 +37,12 @@ use crate::course_file::{CourseError, CourseFile};
 use crate::exercises::Exercise;
 use crate::homework::practice::{AssignedSet, PracticeSubmission};
 use crate::walkthrough::Walkthrough;
+
+/// The maximum size of a submitted file, and of an archive's unpacked contents, in bytes.
+pub const MAX_SUBMISSION_BYTES: u64 = 64 << 20;
+
+/// An online form may cut off text that is longer than this.
+pub const MAX_FORM_FIELD_CHARS: usize = 4_000;
 
 /// The prefix of an assignment's URL fragment.
 pub const ASSIGNMENT_MARK: &str = "assignment=";

@@ -20,7 +20,7 @@ const MIN_DISTINCTIVE_CHARS: usize = 4;
 
 /// How many of a name's words another name contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NameMatch {
+pub enum NameMatch {
     None,
     Partial,
     Whole,
@@ -28,7 +28,7 @@ pub(crate) enum NameMatch {
 
 impl NameMatch {
     /// Looks for the words of `name` in `listed_name`, ignoring initials.
-    pub(crate) fn compare(name: &str, listed_name: &str) -> Self {
+    pub fn compare(name: &str, listed_name: &str) -> Self {
         let words = name_words(name);
         let listed_words = name_words(listed_name);
         if is_ascii_remainder(&listed_words, &words) {
@@ -51,7 +51,7 @@ impl NameMatch {
 }
 
 /// Whether two names could belong to the same person. An unknown name fits any other.
-pub(crate) fn could_be_same_person(name: &str, listed_name: &str) -> bool {
+pub fn could_be_same_person(name: &str, listed_name: &str) -> bool {
     name.is_empty()
         || listed_name.is_empty()
         || fold(name) == fold(listed_name)
@@ -60,7 +60,7 @@ pub(crate) fn could_be_same_person(name: &str, listed_name: &str) -> bool {
 }
 
 /// Whether two spellings have all the same words, so that they count as one student's name.
-pub(crate) fn same_name(name: &str, other: &str) -> bool {
+pub fn same_name(name: &str, other: &str) -> bool {
     let sorted_words = |name: &str| Vec::from_iter(BTreeSet::from_iter(name_words(name))).join(" ");
     let name = sorted_words(name);
     let other = sorted_words(other);
@@ -72,7 +72,7 @@ pub(crate) fn same_name(name: &str, other: &str) -> bool {
 
 /// Like [`same_name`], except that "Li Yang" and "Yang Li" may be two people. Only a comma shows
 /// that the family name has moved to the front.
-pub(crate) fn same_name_in_order(name: &str, other: &str) -> bool {
+pub fn same_name_in_order(name: &str, other: &str) -> bool {
     let key = |name: &str| match name.split_once(',') {
         Some((family_name, given_name)) => joined_key(&format!("{given_name} {family_name}")),
         None => joined_key(name),
@@ -82,7 +82,7 @@ pub(crate) fn same_name_in_order(name: &str, other: &str) -> bool {
 
 /// Whether two names differ only by what looks like a typo in one word. Numbers and short words
 /// must match, since they're all that tells "Student A" from "Student B", or "Li" from "Lu".
-pub(crate) fn is_respelling(name: &str, other: &str) -> bool {
+pub fn is_respelling(name: &str, other: &str) -> bool {
     const MIN_WORD_CHARS: usize = 3;
 
     if same_name(name, other) {
@@ -101,7 +101,7 @@ pub(crate) fn is_respelling(name: &str, other: &str) -> bool {
 }
 
 /// Whether just one of the names is in the Latin alphabet, so it could transliterate the other.
-pub(crate) fn use_different_scripts(name: &str, other: &str) -> bool {
+pub fn use_different_scripts(name: &str, other: &str) -> bool {
     let has_letters = |name: &str| name.contains(char::is_alphabetic);
     let is_latin =
         |name: &str| fold(name).contains(|character: char| character.is_ascii_alphabetic());
@@ -109,12 +109,12 @@ pub(crate) fn use_different_scripts(name: &str, other: &str) -> bool {
 }
 
 /// Returns a key that is the same for "Lee, Zoë" and "zoe lee".
-pub(crate) fn unordered_key(name: &str) -> BTreeSet<String> {
+pub fn unordered_key(name: &str) -> BTreeSet<String> {
     name_words(name).iter().map(|word| fold(word)).collect()
 }
 
 /// Returns a key that ignores spaces and punctuation, which platforms remove from file names.
-pub(crate) fn joined_key(name: &str) -> String {
+pub fn joined_key(name: &str) -> String {
     fold(&name_words(name).concat())
 }
 
@@ -123,14 +123,14 @@ pub(crate) fn joined_key(name: &str) -> String {
 /// "Jose" is normally the same person as "José". But "Hùng" and "Hưng" are different names, so
 /// accents do count for a name that the class has with two different sets of them.
 #[derive(Default)]
-pub(crate) struct NameKeys {
+pub struct NameKeys {
     /// For each name without its accents, the accented spellings that occur in the class.
     accented_spellings: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl NameKeys {
     /// Collects the accented spellings among all the names in a class.
-    pub(crate) fn new<'a>(names: impl Iterator<Item = &'a str>) -> Self {
+    pub fn new<'a>(names: impl Iterator<Item = &'a str>) -> Self {
         let mut keys = Self::default();
         for name in names {
             let spelling = normalize(name);
@@ -143,7 +143,7 @@ impl NameKeys {
     }
 
     /// Returns a key that's equal for all spellings of one student's name.
-    pub(crate) fn key(&self, name: &str) -> String {
+    pub fn key(&self, name: &str) -> String {
         let folded = fold(name);
         match self.accented_spellings.get(&folded) {
             Some(spellings) if spellings.len() > 1 => normalize(name),
@@ -154,7 +154,7 @@ impl NameKeys {
 
 /// Removes differences in case, spacing, and Unicode encoding, but keeps the accents.
 #[inline(never)] // Keeps the Unicode tables out of the app's first download.
-pub(crate) fn normalize(name: &str) -> String {
+pub fn normalize(name: &str) -> String {
     let visible = name.chars().filter(|character| !is_invisible(*character));
     // Going through uppercase also turns "ß" into "ss", "ς" into "σ", and "ı" into "i".
     let lowercase = visible.nfkd().flat_map(char::to_uppercase).flat_map(char::to_lowercase);

@@ -13,6 +13,16 @@ use crate::course_file::lesson::Slug;
 use crate::homework::names::could_be_same_person;
 use crate::homework::{MAX_FIELD_CHARS, Part, SubmittedWork, Work};
 
+/// The percentage of a set's problems that must be correct for the set to count as passed. Only the
+/// first response to each problem counts, so requiring all of them would be too harsh.
+pub const PASSING_PERCENT: u32 = 75;
+
+/// Tells a student what it takes to pass a set with this many problems.
+pub fn pass_mark_message(problems: u32) -> String {
+    let needed = (problems * PASSING_PERCENT).div_ceil(100);
+    format!("To pass, you need at least {PASSING_PERCENT}% correct ({needed} of {problems}).")
+}
+
 /// Short seeds keep a set's ID readable in the gradebook's exports.
 const MAX_SEED: u64 = 999_999;
 
@@ -34,7 +44,7 @@ impl AssignedSet {
     }
 
     /// Parses the ID of a practice set. Returns `None` if it doesn't have the reserved prefix.
-    pub(crate) fn parse(id: &str) -> Option<Result<Self, Error>> {
+    pub fn parse(id: &str) -> Option<Result<Self, Error>> {
         let problems = ProblemSet::from_slug(id)?;
         let id = Slug::new(id)?;
         Some(problems.map(|problems| Self { id, problems }))

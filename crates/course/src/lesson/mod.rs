@@ -7,7 +7,6 @@
 
 pub(crate) mod caption;
 pub(crate) mod check;
-pub(crate) mod feedback;
 mod full_speed;
 mod outcome;
 pub(crate) mod player;

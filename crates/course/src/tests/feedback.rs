@@ -1,11 +1,7 @@
 //! The `#feedback` directive: parsing it, editing it, and choosing which one a student sees.
 
-use kvorum_server_protocol::ClassQuestion;
-
-use super::{HEAD, begin_lesson_text, counterexample_stories, finish_step, playable_lessons};
-use crate::{
-    CourseSearch, LESSONS, Lesson, LessonStep, Slug, Walkthrough, class_feedback, question_of,
-};
+use super::{HEAD, begin_lesson_text};
+use crate::{CourseSearch, LESSONS, Lesson, LessonStep, Slug, Walkthrough};
 
 /// Step 2 asks a question with four choices. The second is right, and the first and third have
 /// feedback.
@@ -108,29 +104,6 @@ fn a_copy_of_a_lesson_keeps_its_feedback() {
             "{}",
             entry.id
         );
-    }
-}
-
-#[test]
-fn a_student_in_a_live_class_gets_the_feedback_of_a_built_in_lesson() {
-    for entry in [playable_lessons(), counterexample_stories()].concat() {
-        let (mut player, mut playground) = begin_lesson_text(entry.text);
-        for step in player.lesson().steps.clone() {
-            finish_step(&mut player, &mut playground);
-            let question = question_of(&player.caption(&playground));
-
-            for (chosen, choice) in (0..).zip(step.choices.iter().flatten()) {
-                let question = question.clone().unwrap();
-                assert_eq!(class_feedback(&question, chosen), choice.feedback, "{}", entry.id);
-
-                // There's none before the answer is known, or for a question that isn't built in.
-                let undecided = ClassQuestion { right: None, ..question.clone() };
-                let reworded = ClassQuestion { text: "Why?".to_string(), ..question };
-                assert_eq!(class_feedback(&undecided, chosen), None);
-                assert_eq!(class_feedback(&reworded, chosen), None);
-            }
-            player.next(&mut playground);
-        }
     }
 }
 

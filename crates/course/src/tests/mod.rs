@@ -8,7 +8,6 @@ mod challenges;
 mod check;
 mod counterexamples;
 mod feedback;
-mod grading;
 mod help_search;
 mod lesson_files;
 mod paper;

@@ -6,8 +6,10 @@
 //! - [`export`] lists the formats for other tools, and `writer` writes them one step at a time.
 //!   They cover the events (`event_list`), the clients' history (`jepsen`), and the messages
 //!   (`shiviz`).
+//! - [`csv_table`] writes tables that are safe to open in a spreadsheet.
 
 pub(crate) mod archive;
+pub mod csv_table;
 pub mod entry;
 mod event_list;
 pub mod export;

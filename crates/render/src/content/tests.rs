@@ -10,7 +10,6 @@ use kvorum_sim::cluster::Operation;
 use super::table::{Cell, Query, table};
 use super::write::Write;
 use super::{Absence, KeyRow, Staleness, card_notes, label_messages, last_requests, store_rows};
-use crate::drawing::cluster_view::{PICTURE, cluster_view as draw_cluster_view};
 use crate::format::sentences::{Piece, brief, pieces};
 use crate::format::words::{blocked_words, quorum_size, short_blocked_words};
 use crate::geometry::layout::Layout;
@@ -109,13 +108,6 @@ impl Run {
         let [own, ..] = last_requests(&self.0.request_facts(), None);
         let own = own.unwrap();
         format!("{} {} {}", own.answer, own.source, own.missed.unwrap_or_default())
-    }
-
-    /// All the text in the SVG picture of the cluster view.
-    fn picture_text(&self) -> String {
-        let svg = draw_cluster_view(&self.0.view(), &self.0.still_facts(), PICTURE, "");
-        let texts = svg.split("</text>").filter_map(|part| Some(part.rsplit_once('>')?.1));
-        Vec::from_iter(texts).join(" ")
     }
 }
 
@@ -261,12 +253,6 @@ fn a_stale_read_is_marked_with_the_acknowledged_write_that_it_missed() {
         run.complete_request("as c2 get city from n2");
     }
     assert_eq!(run.user_response(), "Oslo from n1 Rome was saved");
-
-    // The picture shows both clients' reads.
-    let text = run.picture_text();
-    for phrase in ["You: get city", "stale", "c2: get city", "Rome from n"] {
-        assert!(text.contains(phrase), "{phrase}: {text}");
-    }
 
     // c3 deletes the key, and c2 keeps its last response.
     run.complete_request("as c3 delete city via n2");
@@ -470,26 +456,7 @@ fn long_keys_that_differ_only_at_the_end_keep_their_own_values() {
     run.complete_request(&format!("get {first}"));
 
     assert_eq!(run.cards(2)[0], format!("{first}=one {second}=two"));
-    // An exported picture has only the view to go by.
-    assert!(run.picture_text().contains("one"), "{}", run.picture_text());
     assert_eq!(run.0.view().nodes[0].store[0].0, first);
-}
-
-#[test]
-fn a_pending_write_stays_in_the_picture_after_any_number_of_newer_requests() {
-    let mut run = Run::with_leader_n1(1);
-    run.depose_n1();
-    let leader = run.0.view().summary.leader.unwrap();
-    run.enter("set city Rome via n1");
-
-    for _ in 0..6 {
-        run.complete_request(&format!("set city Lima via {leader}"));
-    }
-
-    let text = run.picture_text();
-    for phrase in ["You: set city = Rome", "waiting", "You: set city = Lima", "saved"] {
-        assert!(text.contains(phrase), "{phrase}: {text}");
-    }
 }
 
 #[test]
@@ -500,7 +467,6 @@ fn a_node_that_an_http_client_adds_is_not_attributed_to_the_user() {
     let operation = Operation::Change(Change::Add(NodeId(6)));
     run.0.apply(Input::Outside { ticket: Ticket(1), operation, via: None, client: None }).unwrap();
 
-    assert!(run.picture_text().contains("Admin: add n6"), "{}", run.picture_text());
     assert_eq!(run.0.view().request_traces[0].hops[0].label, "admin");
 
     run.0.apply(Input::Undo).unwrap();

@@ -14,7 +14,6 @@ use test_support::sweep;
 use super::callouts::Callout;
 use super::messages::{MessageDisplayOptions, message_at, messages};
 use crate::content::{LastRequest, label_messages, last_requests};
-use crate::drawing::picture::{Picture, PictureOptions};
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{MessagePath, closest, distance_between, link, pairs};
 use crate::geometry::signs::{Color, Part};
@@ -185,31 +184,6 @@ fn only_heartbeats_and_vote_requests_are_named_after_the_first_election() {
         assert_eq!(names, ["RequestVote", "heartbeat"], "seed {seed}");
         assert!(run.0.view().summary.term > 1);
     }
-}
-
-#[test]
-fn the_timer_that_expires_first_is_labeled_until_its_election_is_underway() {
-    let mut run = Run(Playground::new(5, 3));
-    let picture =
-        |run: &Run| Picture::ClusterView.draw(&run.0, &PictureOptions::default(), "").unwrap();
-
-    // At the start, the picture points out one timer.
-    let first = run.0.traffic().first_timer.unwrap();
-    assert!(picture(&run).contains("election timer"));
-
-    // That timer's node sends the first message.
-    run.step_until(|run| !run.0.traffic().messages.is_empty());
-    assert_eq!(run.0.traffic().messages[0].from, MessageEnd::Node(first));
-    assert_eq!(run.0.traffic().first_timer, Some(first));
-    assert!(picture(&run).contains("election timer"));
-
-    // The label is gone once there's a leader.
-    run.step_until(|run| run.0.view().summary.leader.is_some());
-    assert!(!picture(&run).contains("election timer"));
-
-    // Rewinding brings it back.
-    run.0.apply(Input::Seek(kvorum_determinism::time::Time::ZERO)).unwrap();
-    assert_eq!(run.0.traffic().first_timer, Some(first));
 }
 
 #[test]

@@ -40,7 +40,7 @@ pub fn has_right_to_left(text: &str) -> bool {
 }
 
 /// Appends an ellipsis, which appears at the end of the text in either writing direction.
-pub(crate) fn with_ellipsis(mut text: String) -> String {
+pub fn with_ellipsis(mut text: String) -> String {
     text.push('…');
     // Without this mark, the ellipsis would appear on the right, where such text begins.
     if has_right_to_left(&text) {

@@ -7,5 +7,6 @@ pub mod columns;
 pub mod decimals;
 pub mod durations;
 pub mod glossary;
+pub mod markup;
 pub mod sentences;
 pub mod words;

@@ -8,6 +8,9 @@ use kvorum_playground::view::{
 use kvorum_raft::{Config, NodeId, Rule, Rules, majority};
 use kvorum_sim::cluster::{Obstacle, ObstacleKind};
 
+/// The text of a slide or a still until there is a caption.
+pub const NO_CAPTION: &str = "Nothing has happened yet.";
+
 /// The description of each kind of message, for legends and tables.
 pub const MESSAGES: [(Shape, &str); 13] = [
     (Shape::Heartbeat, "A heartbeat from the leader"),

@@ -175,11 +175,11 @@ impl Rect {
         self.y - self.height / 2.0
     }
 
-    pub(crate) fn right(&self) -> f64 {
+    pub fn right(&self) -> f64 {
         self.x + self.width / 2.0
     }
 
-    pub(crate) fn bottom(&self) -> f64 {
+    pub fn bottom(&self) -> f64 {
         self.y + self.height / 2.0
     }
 

@@ -13,7 +13,7 @@ pub(crate) mod inference;
 pub(crate) mod member;
 pub mod members;
 pub(crate) mod projection;
-pub(crate) mod requests;
+pub mod requests;
 mod status;
 mod traffic;
 mod visible_writes;
@@ -60,6 +60,11 @@ pub struct Cluster {
 impl Cluster {
     pub fn system(&self) -> System {
         self.system_info.system
+    }
+
+    /// Describes the first violation so far, without a final period.
+    pub fn first_violation(&self) -> Option<String> {
+        self.checkers.violations.first().map(|violation| violation.sentence())
     }
 
     /// Whether the nodes already had data when the trace began.

@@ -22,11 +22,11 @@ const MAX_ENDED: usize = 8;
 const FIRST_CLIENT_FLIGHT_ID: u64 = 1 << 48;
 
 /// The most clients that a trace can name. Their IDs have to stay below [`ClientId::ONCE`].
-pub(crate) const MAX_CLIENTS: u32 = 1_000_000;
+pub const MAX_CLIENTS: u32 = 1_000_000;
 
 /// Parses a request such as `as c7 set x 1`. This is the syntax of a script, except that a script's
 /// clients end at `c100`, and a real system may have many more.
-pub(crate) fn parse_request(line: &str) -> Option<(ClientId, Operation)> {
+pub fn parse_request(line: &str) -> Option<(ClientId, Operation)> {
     let parse_script_line = |line: &str| match parse_action(line)? {
         Action::Request { client, operation, .. } => Some((client, operation)),
         _ => None,

@@ -14,7 +14,7 @@ use kvorum_raft::NodeId;
 ///
 /// The order matters. It must match that table, and [`Self::is_local_knowledge`] depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum SymptomKind {
+pub enum SymptomKind {
     SlowDisk,
     DiskError,
     LateHeartbeat,
@@ -90,42 +90,42 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 31] = [
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Symptom {
-    pub(crate) kind: SymptomKind,
+pub struct Symptom {
+    pub kind: SymptomKind,
     /// The other node that's involved, if the line names one.
-    pub(crate) peer: Option<NodeId>,
+    pub peer: Option<NodeId>,
 }
 
 impl SymptomKind {
-    pub(crate) fn all() -> impl Iterator<Item = Self> {
+    pub fn all() -> impl Iterator<Item = Self> {
         SYMPTOMS.iter().map(|(kind, ..)| *kind)
     }
 
     /// The keyword that identifies this symptom in pattern files and in JSON, such as `slow-disk`.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         let (_, name, _) = SYMPTOMS[self as usize];
         name
     }
 
     /// Whether this symptom is a delay, which a node only logs once it's over.
-    pub(crate) fn is_stall(self) -> bool {
+    pub fn is_stall(self) -> bool {
         matches!(self, Self::SlowDisk | Self::LateHeartbeat)
     }
 
     /// Whether this symptom could accompany any leader change, and so can't explain one.
-    pub(crate) fn is_consequence(self) -> bool {
+    pub fn is_consequence(self) -> bool {
         matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown)
             || self.is_local_knowledge()
     }
 
     /// Whether the event log highlights this symptom as a problem.
-    pub(crate) fn is_problem(self) -> bool {
+    pub fn is_problem(self) -> bool {
         self != Self::AddedPeer && !self.is_consequence()
     }
 
     /// Whether this symptom only shows what the node that logged it knew, and so is never listed as
     /// a clue to a leader change. The enum declares all such symptoms last, starting at `NoLeader`.
-    pub(crate) fn is_local_knowledge(self) -> bool {
+    pub fn is_local_knowledge(self) -> bool {
         self >= Self::NoLeader
     }
 }
@@ -133,7 +133,7 @@ impl SymptomKind {
 impl Symptom {
     /// Recognizes the symptom at the start of a `printed` line, such as
     /// `it can't reach n2: connection refused`. Returns `None` for an ordinary line.
-    pub(crate) fn parse(line: &str) -> Option<Self> {
+    pub fn parse(line: &str) -> Option<Self> {
         // Every phrase starts this way, so most lines can skip the search.
         if !line.starts_with("it") {
             return None;
@@ -150,7 +150,7 @@ impl Symptom {
 
 /// Extracts the leader's name from the printed line for a [`SymptomKind::NewLeader`] symptom. The
 /// name is the last word, apart from the line's location, which may follow in parentheses.
-pub(crate) fn announced_leader_name(line: &str) -> &str {
+pub fn announced_leader_name(line: &str) -> &str {
     let announcement = line.split(" (").next().unwrap_or(line);
     announcement.rsplit(' ').next().unwrap_or(announcement)
 }

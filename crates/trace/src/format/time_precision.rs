@@ -19,7 +19,7 @@ pub enum TimePrecision {
 
 impl TimePrecision {
     /// The phrase that's appended to [`SystemInfo::engine`] to record this resolution.
-    pub(crate) fn engine_suffix(self) -> &'static str {
+    pub fn engine_suffix(self) -> &'static str {
         match self {
             Self::Exact => "",
             Self::Seconds => ", in whole seconds",

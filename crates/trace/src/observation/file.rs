@@ -9,9 +9,7 @@ use kvorum_playground::{BadLink, ViewSource};
 use kvorum_script::recording::LIMITS;
 
 use super::{Observation, Source};
-use crate::format::{TraceError, TraceEvent, TraceEventKind};
-use crate::import::Import;
-use crate::{format, import};
+use crate::format::{self, TraceError, TraceEvent, TraceEventKind};
 
 /// The prefix of the URL fragment in a link to a trace.
 pub const TRACE_MARK: &str = "trace=";
@@ -20,15 +18,17 @@ pub const TRACE_MARK: &str = "trace=";
 const VERSION: &str = "1";
 
 impl Observation {
-    /// Opens a trace file, or a log that Kvorum can import, and starts playing from the beginning.
+    /// Opens a trace file, and starts playing from the beginning.
     pub fn of_file(text: &str) -> Result<Self, TraceError> {
-        let open = |text_to_read| {
-            if format::is_native_trace(text) {
-                format::read(text_to_read).and_then(Self::of_events)
-            } else {
-                import::read(text_to_read).and_then(Self::of_events)
-            }
-        };
+        Self::read_with(format::read, text)
+    }
+
+    /// Like [`Self::of_file`], for a file whose lines `read` converts to events.
+    pub fn read_with(
+        read: fn(&str) -> Result<Vec<TraceEvent>, TraceError>,
+        text: &str,
+    ) -> Result<Self, TraceError> {
+        let open = |text| read(text).and_then(Self::of_events);
 
         match open(text) {
             // If only the last line is invalid, assume that the file was truncated and skip it.
@@ -39,11 +39,6 @@ impl Observation {
             }
             result => result,
         }
-    }
-
-    /// Opens imported events like [`Self::of_events`], and keeps the importer's notes.
-    pub fn of_import(import: Import) -> Result<Self, TraceError> {
-        Self::of_events(import.into_trace())
     }
 
     /// Sentences that describe what the importer chose, corrected, or left out when it read the

@@ -4,9 +4,7 @@ mod actions;
 mod checks;
 mod cluster_view;
 mod dialect;
-mod import;
 mod playback;
-mod trace_files;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;

@@ -4,9 +4,8 @@
 //! [`HomeworkState::update`] knows nothing about the rest of the app. It returns [`Request`]s,
 //! which `model/hosts/homework.rs` carries out.
 
-use kvorum_course::{
-    ASSIGNMENT_MARK, Assignment, BadHomework, PracticeSubmission, Submissions, SubmittedWork,
-};
+use kvorum_course::{ASSIGNMENT_MARK, Assignment, BadHomework, PracticeSubmission, SubmittedWork};
+use kvorum_grading::Submissions;
 
 use crate::rc_by_pointer::RcByPointer;
 

@@ -5,8 +5,9 @@ use std::rc::Rc;
 use expect_test::expect;
 use kvorum_course::{
     AssignedSet, Challenge, EXERCISES, Entry, ExerciseProgram, Part, Record, RecordUpdate,
-    SubmissionGrader, Submissions, SubmittedWork, try_solution,
+    SubmittedWork, try_solution,
 };
+use kvorum_grading::{SubmissionGrader, Submissions};
 use kvorum_practice::{Kind, Problem, Response};
 use kvorum_sim::program::Source;
 use yew::{Callback, Html, LocalServerRenderer, Properties, component};

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use kvorum_course::{
     CourseFile, Lesson, LessonMistake, LessonTranscript, Walkthrough, WalkthroughStep, check_steps,
 };
-use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
+use kvorum_render::thumbnail::thumbnail;
 use web_sys::MouseEvent;
 use yew::{
     AttrValue, Callback, Html, Properties, component, html, use_callback, use_effect_with,

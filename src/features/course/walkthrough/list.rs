@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvorum_course::{CourseFile, LESSONS, LessonTranscript, Walkthrough};
 use kvorum_determinism::text::counts::counted;
-use kvorum_render::drawing::thumbnail::thumbnail;
+use kvorum_render::thumbnail::thumbnail;
 use web_sys::{HtmlSelectElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use kvorum_render::drawing::escaped;
+use kvorum_render::format::markup::escaped;
 
 use crate::features::runs::embed::subject::Subject;
 use crate::model::layout::screen::{PARTS, SLIDE};

@@ -6,9 +6,9 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use kvorum_course::{Lesson, LessonTranscript, PlayedStep, check_steps};
+use kvorum_export::lesson::deck::deck;
+use kvorum_export::still::{Still, lesson_stills};
 use kvorum_playground::Playground;
-use kvorum_render::drawing::lesson::deck::deck;
-use kvorum_render::drawing::still::{Still, lesson_stills};
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};

@@ -3,14 +3,14 @@
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
-use kvorum_board::Board;
+use kvorum_board::{BOARD_STEPS, Board};
 use kvorum_course::Lesson;
+use kvorum_export::still::{
+    Still, board_stills, demonstration_stills, lesson_stills, run_stills, zip_archive,
+};
 use kvorum_playground::director::Demonstration;
 use kvorum_playground::{Bookmark, Input, Playground, demonstrations};
-use kvorum_render::drawing::colors::Theme;
-use kvorum_render::drawing::still::{
-    BOARD_STEPS, Still, board_stills, demonstration_stills, lesson_stills, run_stills, zip_archive,
-};
+use kvorum_render::colors::Theme;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;

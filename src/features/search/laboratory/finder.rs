@@ -2,7 +2,7 @@
 //! they're currently switched.
 
 use kvorum_playground::projection::rules::RuleView;
-use kvorum_playground::search::coordinator::Status;
+use kvorum_search::background::coordinator::Status;
 use yew::{
     Callback, Html, MouseEvent, Properties, UseStateHandle, component, html, use_state,
     use_state_eq,

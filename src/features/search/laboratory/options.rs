@@ -2,7 +2,7 @@
 
 use kvorum_determinism::text::counts::grouped;
 use kvorum_playground::projection::rules::{RuleView, properties};
-use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES};
+use kvorum_search::background::shard::{FaultKind, MAX_SWARM_NODES};
 use yew::{Callback, Html, UseStateHandle, html};
 
 use super::settings::{SearchSettings, Target};

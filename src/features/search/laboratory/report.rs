@@ -3,10 +3,10 @@
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::text::lists::and_list;
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::search::coordinator::{SearchPhase, Status};
-use kvorum_playground::search::shard::{SearchHit, Size};
 use kvorum_raft::Rule;
 use kvorum_render::format::clock::clock_text;
+use kvorum_search::background::coordinator::{SearchPhase, Status};
+use kvorum_search::background::shard::{SearchHit, Size};
 use yew::{Callback, Html, MouseEvent, html};
 
 /// The box below the search's buttons. It's rendered even before the first search, because screen
@@ -132,8 +132,8 @@ fn seconds(duration: RealTime) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_playground::search::coordinator::Coordinator;
-    use kvorum_playground::search::shard::Search;
+    use kvorum_search::background::coordinator::Coordinator;
+    use kvorum_search::background::shard::Search;
 
     use super::*;
 

@@ -3,8 +3,8 @@
 use kvorum_course::RuleCounterexample;
 use kvorum_playground::Input;
 use kvorum_playground::projection::rules::RuleView;
-use kvorum_playground::search::coordinator::Status;
 use kvorum_raft::Rule;
+use kvorum_search::background::coordinator::Status;
 use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state_eq};
 
 use super::settings::SearchSettings;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use kvorum_playground::projection::rules::RuleView;
-use kvorum_playground::search::shard::{FaultKind, Search, search};
+use kvorum_search::background::shard::{FaultKind, Search, search};
 
 /// The property that a search tries to violate.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use kvorum_playground::search::shard::Size;
 use kvorum_raft::Rule;
+use kvorum_search::background::shard::Size;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::{sleep, timeout};
 

@@ -26,8 +26,12 @@ const CORE_PACKAGES: &[&str] =
 const APP_PACKAGES: &[&str] = &["kvorum", "kvorum-script", "library-tests"];
 const CRATES_PACKAGES: &[&str] = &[
     "kvorum-board",
+    "kvorum-class",
     "kvorum-course",
+    "kvorum-export",
+    "kvorum-grading",
     "kvorum-handout",
+    "kvorum-import",
     "kvorum-playground",
     "kvorum-practice",
     "kvorum-render",

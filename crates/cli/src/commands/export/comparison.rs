@@ -2,8 +2,8 @@
 
 use anyhow::{Context, Result};
 use kvorum_determinism::time::RealTime;
+use kvorum_export::picture::{Picture, PictureOptions};
 use kvorum_playground::{DiffBase, Input, Playground};
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
 
 /// Gets a run ready to be drawn as `picture`, and returns the options to draw it with.
 pub(super) fn prepare(picture: Picture, playground: &mut Playground) -> Result<PictureOptions> {

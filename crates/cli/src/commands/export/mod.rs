@@ -13,9 +13,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Error, Result, bail, ensure};
 use clap::Args;
+use kvorum_export::picture::{Picture, PictureOptions};
+use kvorum_export::storyboard::storyboard;
 use kvorum_playground::{Exportable, Format};
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_render::drawing::storyboard::storyboard;
 
 use self::stills::StillsArgs;
 use crate::files::output_flag::OutputArgs;

@@ -9,11 +9,9 @@ use clap::Args;
 use kvorum_board::Board;
 use kvorum_course::{Entry, Lesson, LessonTranscript};
 use kvorum_determinism::text::counts::counted;
+use kvorum_export::still::{Still, board_stills, demonstration_stills, lesson_stills, run_stills};
 use kvorum_playground::{Archive, demonstrations};
-use kvorum_render::drawing::colors::Theme;
-use kvorum_render::drawing::still::{
-    Still, board_stills, demonstration_stills, lesson_stills, run_stills,
-};
+use kvorum_render::colors::Theme;
 
 use super::material::{self, find_blackboard, find_lesson};
 use super::omissions;

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
-use kvorum_course::{
+use kvorum_grading::{
     GradedSubmission, Identity, InvalidPoints, PointValues, Points, Task, listed_submissions,
 };
 

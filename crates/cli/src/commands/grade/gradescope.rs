@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use kvorum_course::{Identity, gradescope_uploaders};
+use kvorum_grading::{Identity, gradescope_uploaders};
 
 use super::warn;
 use crate::files;

@@ -13,12 +13,13 @@ use std::rc::Rc;
 
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use clap::Args;
-use kvorum_course::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, CsvStyle, Gradebook, GradedSubmission,
-    Part, PointValues, SubmissionGrader, Submissions, assigned_tasks, gradescope_results,
-    listed_submissions, submissions_as_csv, submissions_as_json,
-};
+use kvorum_course::{ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, Part};
 use kvorum_determinism::text::counts::{counted, grouped};
+use kvorum_grading::{
+    Gradebook, GradedSubmission, PointValues, SubmissionGrader, Submissions, assigned_tasks,
+    gradescope_results, listed_submissions, submissions_as_csv, submissions_as_json,
+};
+use kvorum_playground::formats::csv_table::CsvStyle;
 use kvorum_process::system::interrupt;
 use kvorum_process::worker;
 

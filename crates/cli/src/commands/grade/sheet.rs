@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Error, Result, anyhow, bail, ensure};
 use clap::Args;
-use kvorum_course::{FillOptions, GradeSheet, Gradebook, Scaling, ScalingQuestion, SheetError};
+use kvorum_grading::{FillOptions, GradeSheet, Gradebook, Scaling, ScalingQuestion, SheetError};
 use kvorum_script::text::InvalidText;
 
 use super::table::printable;

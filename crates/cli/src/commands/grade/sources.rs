@@ -4,7 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use kvorum_course::{ANSWER_MARK, ASSIGNMENT_MARK, MAX_SUBMISSION_BYTES, SkipReason, Submissions};
+use kvorum_course::{ANSWER_MARK, ASSIGNMENT_MARK, MAX_SUBMISSION_BYTES};
+use kvorum_grading::{SkipReason, Submissions};
 use kvorum_handout::is_handout;
 use kvorum_script::text::decode_lossy;
 

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_course::{
-    Gradebook, GradedSubmission, ListedSubmission, Score, Student, TRIALS_PER_EXERCISE, TaskResult,
-    optional_cell,
-};
+use kvorum_course::TRIALS_PER_EXERCISE;
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{Gradebook, GradedSubmission, ListedSubmission, Score, Student, TaskResult};
+use kvorum_playground::formats::csv_table::optional_cell;
 use kvorum_render::format::columns::{columns, truncate_to_columns};
 
 const MAX_LINE_WIDTH: usize = 100;
@@ -311,7 +310,7 @@ fn wrap_note(note: &str) -> String {
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
-    use kvorum_course::{
+    use kvorum_grading::{
         ChallengeResult, PointValues, SubmissionGrader, Submissions, listed_submissions,
     };
 

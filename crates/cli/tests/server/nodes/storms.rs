@@ -474,7 +474,7 @@ fn a_passing_storm_exits_with_0_and_saves_its_trace() {
 
     assert!(status == Some(0) && text.contains("echo: holds"), "{text}");
     let saved = fs::read_to_string(folder.path().join("echo.trace")).unwrap();
-    assert!(kvorum_trace::import::is_trace(&saved));
+    assert!(kvorum_import::is_trace(&saved));
 }
 
 /// Runs a one-second storm whose arguments must be rejected with status 2, and returns the error.

@@ -3,11 +3,11 @@
 use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
+use kvorum_export::picture::{Picture, PictureOptions};
 use kvorum_playground::{
     Archive, Bookmark, DiffBase, Exportable, Format, Input, Playground, Problem,
 };
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_script::Question;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;

@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use kvorum_determinism::digest::Digest;
 use kvorum_js::JavaScript;
 use kvorum_playground::Program;
-use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
-use kvorum_playground::search::worker_task::WorkerTask;
+use kvorum_search::background::shard::{Search, Shard, WorkerReport};
+use kvorum_search::background::worker_task::WorkerTask;
 use kvorum_sim::program::module::{self, ModuleRef, Numbering, Part};
 use kvorum_sim::program::{Context, Engine, Event, Failure, ProgramValue, Source, StepOutput};
 

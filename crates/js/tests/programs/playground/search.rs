@@ -1,11 +1,11 @@
 //! The laboratory's search over a program.
 
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::search::coordinator::{Coordinator, SearchPhase, SearchUpdate};
-use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
-use kvorum_playground::search::worker_task::WorkerTask;
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
+use kvorum_search::background::coordinator::{Coordinator, SearchPhase, SearchUpdate};
+use kvorum_search::background::shard::{Search, Shard, WorkerReport};
+use kvorum_search::background::worker_task::WorkerTask;
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;

@@ -2,10 +2,10 @@
 
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
+use kvorum_export::picture::{Picture, PictureOptions};
 use kvorum_playground::view::{MarkKind, MessageContent, Part, Parts, RoleView, Safety, Shape};
 use kvorum_playground::{DiffBase, Format, Input, Playground, Speed, ViewSource};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Picture, PictureOptions};
 
 use crate::playground::{
     FAILS_ON_REQUEST, PRIMARY_BACKUP, RAFT, after_script, apply_and_finish, event_log, node,

@@ -6,11 +6,11 @@ use std::cell::Cell;
 
 use kvorum_course::{PROTOCOLS, Protocol};
 use kvorum_determinism::rng::Rng;
-use kvorum_playground::search::shard::{Shard, WorkerReport};
-use kvorum_playground::search::worker_task::WorkerTask;
 use kvorum_playground::{Bookmark, Program};
 use kvorum_raft::NodeId;
 use kvorum_script::examples::Example;
+use kvorum_search::background::shard::{Shard, WorkerReport};
+use kvorum_search::background::worker_task::WorkerTask;
 use kvorum_search::{Replay, Search};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, Status};

@@ -8,10 +8,11 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_course::{
-    ANSWER_MARK, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, Submissions,
-    SubmittedWork, homework_in,
+    ANSWER_MARK, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, SubmittedWork,
+    homework_in,
 };
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::Submissions;
 use kvorum_playground::formats::packed::{fragment, places};
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;

@@ -1,9 +1,9 @@
 //! The part of the assignment form in which a teacher adds a practice set.
 
 use kvorum_course::{AssignedSet, PASSING_PERCENT, Part, PracticeWorksheet};
+use kvorum_export::lesson::sheet::Reader;
+use kvorum_export::lesson::sheet::practice::practice_sheet;
 use kvorum_practice::{DEFAULT_COUNT, Kind, Kinds, MAX_HOMEWORK_COUNT};
-use kvorum_render::drawing::lesson::sheet::Reader;
-use kvorum_render::drawing::lesson::sheet::practice::practice_sheet;
 use yew::{Html, Properties, UseStateHandle, component, html, use_state_eq};
 
 use crate::browser::download::download;

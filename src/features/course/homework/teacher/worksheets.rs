@@ -1,7 +1,7 @@
 //! The dialog that saves a lesson as a printable worksheet.
 
 use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
-use kvorum_render::drawing::lesson::sheet::{Reader, sheet};
+use kvorum_export::lesson::sheet::{Reader, sheet};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, UseStateSetter, component, html, use_memo, use_state_eq};

@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::{
     AssignedSet, Challenge, EXERCISES, Entry, ExerciseProgram, Help, PracticeSubmission, Record,
     RecordStorage, RecordUpdate, Records, SignIn, Slug, SolutionPoint, StorageProblem,
-    SubmissionGrader, Submissions, SubmittedWork, try_solution,
+    SubmittedWork, try_solution,
 };
 
 const QUIET_ELECTION: &str = "quiet-election";
@@ -326,7 +326,7 @@ fn work_without_a_name_moves_only_to_a_student_who_claims_it() {
 }
 
 #[test]
-fn a_set_passes_under_a_name_that_was_corrected_after_it_was_started() {
+fn a_set_is_handed_in_under_a_name_that_was_corrected_after_it_was_started() {
     let mut tab = Browser::default().tab_of("Ann Lii");
     tab.change(answer_set);
     tab.set_name("Ann Li");
@@ -337,10 +337,6 @@ fn a_set_passes_under_a_name_that_was_corrected_after_it_was_started() {
     let answer = SubmittedWork::parse(&link).unwrap();
     assert_eq!(answer.name, "Ann Li");
     assert_eq!(PracticeSubmission::from_answer(&answer), Some(Ok(attempt)));
-
-    let mut class = Submissions::default();
-    class.paste(&link);
-    assert!(SubmissionGrader::default().begin(&class.answers[0]).finish().passed());
 }
 
 #[test]

@@ -3,7 +3,8 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{CsvStyle, FillOptions, GradeSheet, PointValues, Points, Submissions};
+use kvorum_grading::{FillOptions, GradeSheet, PointValues, Points, Submissions};
+use kvorum_playground::formats::csv_table::CsvStyle;
 use kvorum_render::format::sentences::sentence;
 
 use super::decisions::Decisions;

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_course::GradedSubmission;
+use kvorum_grading::GradedSubmission;
 use serde::{Deserialize, Serialize};
 
 use super::saved_points::{PointTexts, SavedPoints};
@@ -67,9 +67,8 @@ impl Decisions {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_course::{
-        AssignedSet, Assignment, Part, PracticeSubmission, Slug, SubmissionGrader, Submissions,
-    };
+    use kvorum_course::{AssignedSet, Assignment, Part, PracticeSubmission, Slug};
+    use kvorum_grading::{SubmissionGrader, Submissions};
     use kvorum_practice::Kind;
 
     use super::super::saved_points::GradebookKey;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Gradebook, Task};
+use kvorum_grading::{Gradebook, Task};
 use yew::{Html, html};
 
 use super::{Class, sheet};

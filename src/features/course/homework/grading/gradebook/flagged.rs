@@ -1,6 +1,6 @@
 //! The flagged submissions, which earn points only if the teacher accepts them.
 
-use kvorum_course::Gradebook;
+use kvorum_grading::Gradebook;
 use kvorum_render::format::sentences::sentence;
 use yew::{Html, html};
 

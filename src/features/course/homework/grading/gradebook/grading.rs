@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum_course::{Assignment, GradedSubmission, Submission, SubmissionGrader, Submissions};
+use kvorum_course::Assignment;
+use kvorum_grading::{GradedSubmission, Submission, SubmissionGrader, Submissions};
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, UseStateSetter, hook, use_effect_with, use_memo, use_state};
 

@@ -16,11 +16,11 @@ mod submissions;
 
 use std::rc::Rc;
 
-use kvorum_course::{
-    Assignment, Gradebook, GradedSubmission, PracticeSubmission, Submissions, Task, assigned_tasks,
-    listed_submissions, task_title,
-};
+use kvorum_course::{Assignment, PracticeSubmission};
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{
+    Gradebook, GradedSubmission, Submissions, Task, assigned_tasks, listed_submissions, task_title,
+};
 use yew::{
     Callback, Html, MouseEvent, Properties, UseStateHandle, component, hook, html, use_effect_with,
     use_memo, use_state, use_state_eq,

@@ -7,7 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_course::{Assignment, Points, Submissions, assigned_tasks};
+use kvorum_course::Assignment;
+use kvorum_grading::{Points, Submissions, assigned_tasks};
 use serde::{Deserialize, Serialize};
 
 /// The text in the points fields that the teacher has edited, by task ID.

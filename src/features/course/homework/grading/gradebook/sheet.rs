@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{
-    FillOptions, FilledSheet, GradeSheet, Gradebook, MAX_SUBMISSION_BYTES, Scaling,
-    ScalingQuestion, SheetError,
-};
+use kvorum_course::MAX_SUBMISSION_BYTES;
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{
+    FillOptions, FilledSheet, GradeSheet, Gradebook, Scaling, ScalingQuestion, SheetError,
+};
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::text::decode;
 use wasm_bindgen_futures::spawn_local;

@@ -1,7 +1,7 @@
 //! The tasks and ideas that the class most often got wrong.
 
-use kvorum_course::{CommonMisconception, Gradebook, HardTask};
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{CommonMisconception, Gradebook, HardTask};
 use yew::{Html, html};
 
 use super::{Class, item_button};

@@ -1,7 +1,7 @@
 //! The table with a row for each student and a column for each task.
 
-use kvorum_course::{Gradebook, GradedSubmission, Mark, Student, Task};
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{Gradebook, GradedSubmission, Mark, Student, Task};
 use yew::{Html, classes, html};
 
 use super::{Class, warning_box};

@@ -1,10 +1,10 @@
 //! The table with a row for each submission.
 
-use kvorum_course::{
-    GradedSubmission, SkipReason, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_submissions,
-    submissions_as_csv,
-};
+use kvorum_course::TRIALS_PER_EXERCISE;
 use kvorum_determinism::text::counts::counted;
+use kvorum_grading::{
+    GradedSubmission, SkipReason, Submissions, TaskResult, listed_submissions, submissions_as_csv,
+};
 use kvorum_render::format::sentences::sentence;
 use yew::{Html, html};
 

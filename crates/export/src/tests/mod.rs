@@ -1,0 +1,4 @@
+//! Tests of what the exported pictures show.
+
+mod pictures;
+mod slides;
