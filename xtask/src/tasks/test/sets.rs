@@ -25,6 +25,7 @@ const CORE_PACKAGES: &[&str] =
     &["kvorum-determinism", "kvorum-program", "kvorum-raft", "kvorum-sim"];
 const APP_PACKAGES: &[&str] = &["kvorum", "kvorum-script", "library-tests"];
 const CRATES_PACKAGES: &[&str] = &[
+    "kvorum-api",
     "kvorum-board",
     "kvorum-class",
     "kvorum-course",
@@ -38,6 +39,7 @@ const CRATES_PACKAGES: &[&str] = &[
     "kvorum-search",
     "kvorum-server",
     "kvorum-server-protocol",
+    "kvorum-solver",
     "kvorum-trace",
     "test-support",
     "world-tests",

@@ -1,0 +1,1 @@
+//! The store's HTTP API: its routes and responses.

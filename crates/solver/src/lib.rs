@@ -1,0 +1,1 @@
+//! Finds a run of Raft that produces the logs that someone typed.
