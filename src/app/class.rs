@@ -6,13 +6,13 @@ use kvorum_server_protocol::{ClassQuestion, HostView};
 use yew::{Html, html};
 
 use crate::app::App;
-use crate::features::blackboard::state::BoardView;
 use crate::features::class::bar::{ClassBar, HostQuestion};
 use crate::features::course::bar::GuideBar;
 use crate::features::course::guide::GuideContent;
 use crate::model::AppState;
-use crate::model::class::HostFocus;
-use crate::model::class::participant::Connection;
+use crate::model::features::blackboard::state::BoardView;
+use crate::model::features::class::HostFocus;
+use crate::model::features::class::participant::Connection;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::Popup;
 

@@ -10,7 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 use crate::browser::{app_files, dev_server, dom, task};
 
 /// The element that links to a run or a trace for the app to open at startup.
-pub(super) const CONTENT_LINK: &str = "#kvorum-content";
+pub(crate) const CONTENT_LINK: &str = "#kvorum-content";
 
 /// How many bytes to compress before yielding to the browser.
 const BYTES_PER_TASK: usize = 200_000;

@@ -5,7 +5,6 @@
 
 mod app_files;
 pub(crate) mod clock;
-pub(crate) mod connection;
 pub(crate) mod deferred;
 pub(crate) mod deferred_styles;
 pub(crate) mod dev_server;
@@ -22,10 +21,8 @@ pub(crate) mod handout;
 pub(crate) mod history;
 pub(crate) mod idle_loop;
 pub(crate) mod keyboard;
-pub(crate) mod lab_server;
 pub(crate) mod load_failure;
 pub(crate) mod offline;
-pub(crate) mod opened_link;
 pub(crate) mod pointer;
 pub(crate) mod preferences;
 pub(crate) mod print;

@@ -15,4 +15,5 @@ pub(crate) mod practice;
 pub(crate) mod programs;
 pub(crate) mod runs;
 pub(crate) mod search;
+pub(crate) mod shared;
 pub(crate) mod timeline;

@@ -16,30 +16,30 @@ use kvorum_server_protocol::{FromPage, FromParticipant, ToParticipant};
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_trace::ServerCommand;
 
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::class::state::{FromWindow, WindowEvent};
-use crate::features::course::homework::state::HomeworkEvent;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::timeline::state::TimelineMessage;
-use crate::model::class::Followers;
-use crate::model::class::participant::ParticipantEvent;
-use crate::model::editor::EditorEvent;
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::class::Followers;
+use crate::model::features::class::participant::ParticipantEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::homework::state::HomeworkEvent;
+use crate::model::features::observed::ObservedEvent;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::programs::ProgramEvent;
+use crate::model::features::second_window::state::{FromWindow, WindowEvent};
+use crate::model::features::slide::SlideCommand;
+use crate::model::features::student::StudentEvent;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::{Highlight, MainViewMessage, PopupChange};
 use crate::model::layout::panels::PanelMessage;
+use crate::model::layout::timeline::TimelineMessage;
 use crate::model::notice::Notice;
 use crate::model::run::inputs::is_action;
-use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::Opening;
-use crate::model::run::programs::ProgramEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::server::ServerEvent;
-use crate::model::slide::SlideCommand;
 use crate::model::startup::StorageKey;
-use crate::model::student::StudentEvent;
 
 pub(crate) enum Event {
     /// The first event. It opens whatever the URL asks for, or restores this tab's run.

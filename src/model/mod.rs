@@ -8,7 +8,7 @@
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or
 //! the progress of an export. `AppState` is saved through effects, but some data is written to
 //! storage directly. This applies to walkthroughs (see `src/ui/stored_value.rs`), parts of the
-//! student's record (see `src/ui/student.rs`), drafts, keys, and settings.
+//! student's record (see `src/features/shared/student.rs`), drafts, keys, and settings.
 //!
 //! Mutually exclusive states are represented by four enums:
 //!
@@ -16,7 +16,7 @@
 //! |---|---|---|
 //! | `Origin` | `run/origin.rs` | Where the run on screen came from |
 //! | `Activity` | `guide/activity.rs` | What the user is doing with that run |
-//! | `Connection` | `class/` | Whether a participant is still following the class |
+//! | `Connection` | `features/class/` | Whether a participant is still following the class |
 //! | `RunOwner` | `server/` | Who is running the server's cluster |
 //!
 //! Starting a new run resets the first two to `Origin::Own` and `Activity::Free`. `RunOwner` is
@@ -35,12 +35,10 @@
 //! own it instead (see "How a feature owns its state" in `ARCHITECTURE.md`).
 
 mod address;
-pub(crate) mod class;
-pub(crate) mod editor;
 pub(crate) mod event;
 pub(crate) mod explore;
+pub(crate) mod features;
 pub(crate) mod guide;
-pub(crate) mod hosts;
 mod idle;
 pub(crate) mod keys;
 pub(crate) mod layout;
@@ -48,9 +46,7 @@ pub(crate) mod link_scope;
 pub(crate) mod notice;
 pub(crate) mod run;
 pub(crate) mod server;
-pub(crate) mod slide;
 pub(crate) mod startup;
-pub(crate) mod student;
 
 use std::fmt::Display;
 
@@ -59,32 +55,32 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId};
 use kvorum_render::format::sentences::sentence;
 
-use crate::features::blackboard::state::Blackboard;
-use crate::features::class::state::SecondWindow;
-use crate::features::course::homework::state::HomeworkState;
-use crate::features::practice::state::{Practice, PracticeView};
-use crate::features::timeline::state::Timeline;
-use class::participant::Participant;
-use editor::Editor;
 use event::Visibility;
+use features::blackboard::from_board::LoadedBoard;
+use features::blackboard::state::Blackboard;
+use features::class::participant::Participant;
+use features::editor::Editor;
+use features::homework::state::HomeworkState;
+use features::practice::state::{Practice, PracticeView};
+use features::programs::Programs;
+use features::second_window::state::SecondWindow;
+use features::slide::Slide;
+use features::student::Student;
 use guide::activity::{Activity, Upcoming};
 use guide::lecture::PlanPosition;
 use layout::appearance::Appearance;
 use layout::main_view::{MainView, Note};
 use layout::panels::Panels;
+use layout::timeline::Timeline;
 use notice::Notice;
-use run::from_board::LoadedBoard;
 use run::origin::Origin;
 use run::previous::PreviousRun;
-use run::programs::Programs;
 use run::saving::Saving;
 use server::ServerSession;
-use slide::Slide;
 use startup::{StartupContext, StorageKey};
-use student::Student;
 
 pub(crate) use event::{Effect, Event};
-pub(crate) use run::programs::LoadState;
+pub(crate) use features::programs::LoadState;
 
 /// Random seeds have at most six digits, so that they're easy to say aloud.
 const MAX_RANDOM_SEED: u64 = 999_999;

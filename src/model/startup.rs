@@ -6,14 +6,14 @@ use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_sim::cluster::Action;
 
-use crate::features::course::homework::state::HomeworkState;
-use crate::model::editor::Editor;
+use crate::model::features::editor::Editor;
+use crate::model::features::homework::state::HomeworkState;
+use crate::model::features::slide::Slide;
 use crate::model::guide::activity::{Activity, Upcoming};
 use crate::model::layout::appearance::Appearance;
 use crate::model::layout::screen::{Mode, Screen};
 use crate::model::run::origin::Origin;
 use crate::model::run::saving::{Saving, TabRun};
-use crate::model::slide::Slide;
 use crate::model::{AppState, MAX_RANDOM_SEED, RunStamp};
 
 /// The query parameters that choose what the app starts with.

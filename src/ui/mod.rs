@@ -12,7 +12,6 @@ pub(crate) mod highlight;
 pub(crate) mod session;
 pub(crate) mod stored_document;
 pub(crate) mod stored_value;
-pub(crate) mod student;
 pub(crate) mod versions;
 pub(crate) mod view_choices;
 pub(crate) mod widgets;

@@ -17,8 +17,8 @@ use yew::{Callback, MouseEvent, Properties};
 
 use crate::browser::download::download;
 use crate::browser::idle_loop;
+use crate::model::features::observed::ObservedCluster;
 use crate::model::notice::Notice;
-use crate::model::run::observed::ObservedCluster;
 use crate::model::{AppState, Effect, Event};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::widgets::events::is_repeated_click;

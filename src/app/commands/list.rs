@@ -9,8 +9,8 @@ use kvorum_playground::director::Demonstration;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_practice::{Kind, Kinds};
 
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::{TERMINAL_COMMANDS, Topic};
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 

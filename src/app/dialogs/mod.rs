@@ -23,7 +23,6 @@ use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::features::course::comparison::ProtocolComparison;
 use crate::features::course::contents::CourseContents;
 use crate::features::course::homework;
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::plan_homework::PlanHomeworkDialog;
 use crate::features::course::walkthrough::editor::WalkthroughEditor;
 use crate::features::explore::ExploreDialog;
@@ -31,9 +30,10 @@ use crate::features::runs::dialog::RunsDialog;
 use crate::features::runs::embed::EmbedButton;
 use crate::features::runs::share::ShareDialog;
 use crate::features::runs::share_trace::ShareRecordingDialog;
+use crate::features::shared::student;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};
-use crate::ui::student;
 
 impl App {
     /// Renders the dialog that's open. Some dialogs are rendered even while they're closed, because

@@ -13,9 +13,9 @@ use web_sys::{FocusEvent, HtmlElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::browser::{deferred, dom, focus, offline};
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::walkthrough::stored;
 use crate::model::Event;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::notice::{Notice, Offer};

@@ -6,8 +6,9 @@ use wasm_bindgen::JsCast;
 use web_sys::{MouseEvent, UrlSearchParams};
 use yew::{Html, html};
 
-use crate::browser::{dom, opened_link, url};
+use crate::browser::{dom, url};
 use crate::features::course::guide::CourseAddress;
+use crate::features::shared::opened_link;
 use crate::model::layout::screen::Screen;
 
 /// Renders the link that opens an embedded app in a tab of its own. If the user is in a lesson or a

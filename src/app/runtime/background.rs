@@ -25,11 +25,11 @@ use crate::browser::{
 use crate::cluster::animation::detail_scheduler::{Detail, DetailScheduler};
 use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::cluster::animation::ticker;
-use crate::features::practice::state::{PracticeEvent, PracticeView};
 use crate::features::programs::lab_follower;
 use crate::features::runs::files;
 use crate::model::Event;
 use crate::model::event::Visibility;
+use crate::model::features::practice::state::{PracticeEvent, PracticeView};
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;

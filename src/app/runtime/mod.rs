@@ -32,11 +32,11 @@ use crate::features::programs::program_loader;
 use crate::features::runs::backup;
 use crate::features::runs::storage::Storage;
 use crate::features::search::worker_pool::WorkerPool;
+use crate::features::shared::student;
 use crate::model::layout::main_view::{MainViewMessage, PopupChange, ViewMode};
 use crate::model::startup::StorageKey;
 use crate::model::{Effect, Event};
 use crate::ui::handles::Handles;
-use crate::ui::student;
 
 /// Performs effects, and owns the app's connections to storage, the server, and web workers.
 pub(super) struct Runtime {

@@ -5,7 +5,7 @@ use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 
 use crate::browser::style_changes::StyleChanges;
-use crate::model::slide::SlideCommand;
+use crate::model::features::slide::SlideCommand;
 use crate::ui::session::Session;
 
 /// Tells the script that the slide is ready. From then on, the script sends each command by name,

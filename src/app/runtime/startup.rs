@@ -2,10 +2,9 @@
 
 use crate::browser::preferences::preferred_speed;
 use crate::browser::server::ServerKind;
-use crate::browser::{
-    clock, deferred, dev_server, handout, opened_link, random, server, storage, tab, url,
-};
+use crate::browser::{clock, deferred, dev_server, handout, random, server, storage, tab, url};
 use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
+use crate::features::shared::opened_link;
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
 /// Gathers everything that the app's initial state depends on, and records the user's visit.

@@ -12,8 +12,8 @@ use yew::{
 };
 
 use super::content::{BandContent, Choice, Mark, Phase};
+use crate::model::features::slide::SlideSteps;
 use crate::model::guide::request::GuideRequest;
-use crate::model::slide::SlideSteps;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::PANEL_CALLOUT_ID;
 use crate::ui::widgets::icons::{self, icon};

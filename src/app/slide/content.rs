@@ -7,8 +7,8 @@ use kvorum_render::format::sentences::{abridged, sentence};
 use kvorum_render::format::words::NO_CAPTION;
 
 use crate::features::course::story::needs_caption;
+use crate::features::shared::question::why_not;
 use crate::model::guide::is_lesson_disturbed;
-use crate::ui::widgets::question::why_not;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct BandContent {

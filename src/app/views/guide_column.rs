@@ -22,7 +22,7 @@ use crate::cluster::log_list::cited_rows;
 use crate::features::course::guide::{self, GuideContent, LogTableNeeds};
 use crate::features::course::story::{StoryPanel, needs_caption};
 use crate::model::AppState;
-use crate::model::class::participant::Connection;
+use crate::model::features::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::widgets::size::use_size;
 

@@ -5,10 +5,10 @@ use web_sys::{Element, Event, HtmlInputElement, HtmlSelectElement, KeyboardEvent
 use yew::{Callback, Html, Properties, TargetCast, component, html};
 
 use crate::browser::focus;
+use crate::model::features::observed::ObservedCluster;
 use crate::model::layout::main_view::Highlight;
 use crate::model::layout::main_view::MainViewMessage;
 use crate::model::layout::main_view::ViewMode;
-use crate::model::run::observed::ObservedCluster;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::Segments;

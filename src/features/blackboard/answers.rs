@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kvorum_board::{BOARD_STEPS, Ballot, Ending, Explanation, Fate, UnsafeEntry};
 use yew::{Html, Properties, component, html};
 
-use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};
+use crate::model::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::formatted_text;

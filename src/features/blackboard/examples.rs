@@ -3,7 +3,7 @@
 use kvorum_board::{FIGURES, Figure};
 use yew::{Html, html};
 
-use crate::features::blackboard::state::BoardEvent;
+use crate::model::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
 
 /// The row above the cluster's logs, which leads to the blackboard.

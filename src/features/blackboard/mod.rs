@@ -8,7 +8,6 @@ mod answers;
 pub(crate) mod examples;
 pub(crate) mod played;
 mod squares;
-pub(crate) mod state;
 
 use std::rc::Rc;
 
@@ -19,11 +18,11 @@ use yew::{Callback, Html, MouseEvent, Properties, component, html, use_memo, use
 use self::answers::Answers;
 use self::examples::examples;
 use self::squares::{Marks, editable_squares, read_only_squares};
-use crate::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
+use crate::features::shared::link::{Audience, Link};
+use crate::model::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::{field_value, set_false, toggle};
-use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 /// The most lines that the text field shows.

@@ -9,7 +9,7 @@ use yew::{Html, html};
 
 use super::squares::size_style;
 use crate::cluster::log_table::LogsView;
-use crate::features::blackboard::state::BoardEvent;
+use crate::model::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
 
 /// Puts the full logs beside the cluster view, because a card has room for only the end of its log.

@@ -11,7 +11,7 @@ use web_sys::{FocusEvent, HtmlInputElement, KeyboardEvent};
 use yew::{Callback, Html, InputEvent, TargetCast, html};
 
 use crate::browser::focus;
-use crate::features::blackboard::state::{POSSIBLE_ANSWER, SAFE_ANSWER};
+use crate::model::features::blackboard::state::{POSSIBLE_ANSWER, SAFE_ANSWER};
 use crate::ui::canvas::palette::hue;
 use crate::ui::widgets::events::field_value;
 

@@ -10,13 +10,13 @@ use web_sys::{KeyboardEvent, MouseEvent, SubmitEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::dom;
-use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};
+use crate::features::shared::question;
+use crate::model::features::class::participant::{Connection, ParticipantEvent, ParticipantView};
 use crate::model::keys::Shortcut;
 use crate::model::server::ServerEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::{GuideParts, guide_panel};
 use crate::ui::widgets::events::{field_value, set_state};
-use crate::ui::widgets::question;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]

@@ -8,13 +8,13 @@ use gloo_events::EventListener;
 use kvorum_server_protocol::{FromPage, LIMITS, ToParticipant, read, write};
 use serde::Serialize;
 
-use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::{clock, dom, storage, tab, viewport};
 use crate::features::class::FOLLOW_PARAMETER;
-use crate::features::class::state::{FromWindow, WindowEvent};
+use crate::features::shared::connection::{Connection, ConnectionEvent};
 use crate::model::Event;
-use crate::model::class::participant::ParticipantEvent;
-use crate::model::class::{Followers, HostFocus};
+use crate::model::features::class::participant::ParticipantEvent;
+use crate::model::features::class::{Followers, HostFocus};
+use crate::model::features::second_window::state::{FromWindow, WindowEvent};
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::Highlight;
 use crate::model::server::ServerEvent;

@@ -4,7 +4,8 @@
 //! the host loses its connection, it leaves a note in local storage with its URL and its session
 //! storage. The new tab restores both, and then starts as if it had been reloaded.
 
-use crate::browser::{opened_link, storage, url};
+use crate::browser::{storage, url};
+use crate::features::shared::opened_link;
 use crate::model::startup::StorageKey;
 
 /// The note's key in local storage. The note has a line each for the time, the query, and the

@@ -8,7 +8,6 @@ pub(crate) mod own_request;
 pub(crate) mod panel;
 mod question_form;
 mod questions;
-pub(crate) mod state;
 
 /// The query parameter that makes a tab a second window. Its value is the ID of the host's channel.
 pub(crate) const FOLLOW_PARAMETER: &str = "follow";

@@ -13,8 +13,10 @@ use crate::features::class::question_form::{QuestionForm, TypedQuestion, use_typ
 use crate::features::class::questions::{
     PollResults, PreparedQuestions, download_tallies_if_class_answered, use_tallies,
 };
-use crate::features::class::state::WindowEvent;
+use crate::features::shared::link::QrDialog;
+use crate::features::shared::question;
 use crate::model::Event;
+use crate::model::features::second_window::state::WindowEvent;
 use crate::model::keys::Shortcut;
 use crate::model::link_scope::LinkScope;
 use crate::model::server::ServerEvent;
@@ -25,8 +27,6 @@ use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send, menu_item};
 use crate::ui::widgets::events::{callback, set_false, toggle};
-use crate::ui::widgets::link::QrDialog;
-use crate::ui::widgets::question;
 use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]

@@ -7,7 +7,7 @@ use kvorum_sim::program::Source;
 use yew::{Callback, Html, component, html};
 
 use crate::features::code::examples;
-use crate::model::run::programs::ProgramEvent;
+use crate::model::features::programs::ProgramEvent;
 use crate::ui::session::SessionProps;
 use crate::ui::widgets::dialog::Dialog;
 

@@ -8,7 +8,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
-use crate::features::course::homework::state::{HomeworkDialog, HomeworkEvent};
+use crate::model::features::homework::state::{HomeworkDialog, HomeworkEvent};
 use crate::model::layout::panels::Dialog;
 use crate::ui::session::Session;
 

@@ -10,12 +10,12 @@ use crate::features::course::challenge::ChallengeBar;
 use crate::features::course::guide::GuideContent;
 use crate::features::course::walkthrough::recording::recording_bar;
 use crate::features::course::{lesson, summary};
+use crate::features::shared::question;
 use crate::model::guide::is_lesson_disturbed;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::{GuideParts, guide_panel};
 use crate::ui::widgets::popup::is_guide_popover_open;
-use crate::ui::widgets::question;
 use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
 use crate::ui::widgets::text::marked_text::formatted_text;
 

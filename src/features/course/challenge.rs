@@ -17,9 +17,9 @@ use crate::features::course::buttons::{
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::{assignment_terms, is_solution_locked};
 use crate::features::course::summary::{onward_buttons, takeaways};
+use crate::features::shared::student::student_label;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
-use crate::ui::student::student_label;
 use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
 use crate::ui::widgets::text::marked_text::formatted_text;

@@ -10,12 +10,12 @@ use crate::features::course::buttons::{
     on_click,
 };
 use crate::features::course::outcome::{events_popover, question_outcome};
+use crate::features::shared::question::answer_buttons;
+use crate::features::shared::student::student_label;
 use crate::model::guide::request::GuideRequest;
 use crate::model::guide::{is_lesson_disturbed, is_lesson_finished};
 use crate::ui::session::Session;
-use crate::ui::student::student_label;
 use crate::ui::widgets::bar::GuideParts;
-use crate::ui::widgets::question::answer_buttons;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 use crate::ui::widgets::text::marked_text::formatted_text;
 

@@ -5,11 +5,11 @@ use web_sys::KeyboardEvent;
 use yew::{Html, Properties, component, html};
 
 use crate::features::course::guide::request_for_remote_key;
+use crate::features::shared::link::{Audience, Link};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::link::{Audience, Link};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

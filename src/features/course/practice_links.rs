@@ -4,7 +4,7 @@ use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
 use crate::features::course::buttons::{SECONDARY_CLASS, onward_button};
-use crate::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::PracticeEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_then_send;

@@ -5,7 +5,6 @@ use kvorum_course::{
 };
 use yew::{Html, html};
 
-use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::buttons::{
     PRIMARY_CLASS, SECONDARY_CLASS, SMALL_CLASS, back_button, exit_button, glossary_button,
     onward_button,
@@ -16,6 +15,7 @@ use crate::features::course::homework::student::assignment::NextPartButton;
 use crate::features::course::lesson::{EXIT_TITLE, unexplained_terms};
 use crate::features::course::plans::next_part_button;
 use crate::features::course::practice_links;
+use crate::model::features::blackboard::state::BoardEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;

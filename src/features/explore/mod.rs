@@ -10,14 +10,14 @@ use kvorum_course::ThumbnailScene;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::features::explore::terminal::TerminalCommands;
+use crate::features::shared::figures::blackboard_buttons;
+use crate::features::shared::thumbnail::Thumbnail;
 use crate::model::explore::{Item, Topic};
+use crate::model::features::programs::ProgramEvent;
 use crate::model::keys::Shortcut;
-use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
 use crate::ui::widgets::dialog_tabs::DialogTabs;
-use crate::ui::widgets::figures::blackboard_buttons;
-use crate::ui::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

@@ -2,10 +2,10 @@
 
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
+use crate::features::shared::link::{copy_to_clipboard, select_all_on_focus};
 use crate::model::explore::TERMINAL_COMMANDS;
 use crate::ui::widgets::dialog::status_line;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::link::{copy_to_clipboard, select_all_on_focus};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

@@ -2,8 +2,8 @@
 //! can't be paused. The messages are released when the popup that shows them closes.
 
 use crate::browser::{dom, focus};
+use crate::model::features::observed::{HoldRequest, ObservedEvent};
 use crate::model::layout::main_view::Popup;
-use crate::model::run::observed::{HoldRequest, ObservedEvent};
 use crate::ui::session::Session;
 
 /// The maximum number of messages that are held at once.

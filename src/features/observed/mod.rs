@@ -11,8 +11,8 @@ use kvorum_server_protocol::LIMITS;
 use kvorum_trace::{FromPage, ServerCommand, Source};
 use yew::{Html, Properties, component, html};
 
-use crate::browser::connection::{Connection, ConnectionEvent};
-use crate::model::run::observed::{ObservedCluster, ObservedEvent};
+use crate::features::shared::connection::{Connection, ConnectionEvent};
+use crate::model::features::observed::{ObservedCluster, ObservedEvent};
 use crate::ui::session::Session;
 
 pub(crate) use self::held_messages::HeldMessages;

@@ -6,8 +6,8 @@ use yew::{Callback, Html, MouseEvent, html};
 
 use super::button;
 use super::problem::FORM_ID;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::round::Round;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::round::Round;
 use crate::ui::session::Session;
 
 /// The row below a problem, with the buttons that check it or move on, the score, and the exits.

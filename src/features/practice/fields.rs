@@ -6,7 +6,7 @@ use kvorum_board::plain_character;
 use kvorum_practice::{Feedback, Input, Response};
 use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
-use crate::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::PracticeEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::{self, Segments, segment};
 use crate::ui::widgets::events::field_value;

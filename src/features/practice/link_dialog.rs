@@ -5,10 +5,10 @@ use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
 
 use super::fields::{number_field, segments};
 use crate::browser::random;
-use crate::features::practice::state::round::Source;
+use crate::features::shared::link::{Audience, Link};
+use crate::model::features::practice::state::round::Source;
 use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::set_state;
-use crate::ui::widgets::link::{Audience, Link};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

@@ -4,8 +4,8 @@ use kvorum_practice::{Kind, Kinds, Link, Progress};
 use yew::{Html, html};
 
 use super::button;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::round::Round;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::round::Round;
 use crate::ui::session::Session;
 
 const MIXED_DESCRIPTION: &str = "Work through a set that draws on all six kinds.";

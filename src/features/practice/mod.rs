@@ -1,6 +1,6 @@
 //! The Practice screen, which takes the place of the cluster while a student solves problems.
 //!
-//! The state is in [`state`], and the problems and their feedback come from
+//! The state is in `model/features/practice`, and the problems and their feedback come from
 //! `kvorum_practice`. Nothing in this module is part of the first download.
 
 mod actions;
@@ -13,18 +13,17 @@ mod menu;
 mod messages;
 mod problem;
 mod review;
-pub(crate) mod state;
 mod summary;
 pub(crate) mod watch_bar;
 
 use kvorum_practice::Progress;
 use yew::{Html, Properties, component, html};
 
-use crate::features::practice::state::round::Round;
-use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::features::shared::student::use_results_of_other_tabs;
 use crate::model::AppState;
+use crate::model::features::practice::state::round::Round;
+use crate::model::features::practice::state::{PracticeEvent, PracticeView};
 use crate::ui::session::Session;
-use crate::ui::student::use_results_of_other_tabs;
 
 use self::problem::ProblemView;
 

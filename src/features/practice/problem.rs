@@ -7,8 +7,8 @@ use super::fields::Editor;
 use super::link_dialog::LinkDialog;
 use super::messages::messages;
 use super::{actions, answer, feedback, review};
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::round::{Attempt, Round};
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::round::{Attempt, Round};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{set_false, toggle};
 

@@ -3,8 +3,8 @@
 use yew::{Html, html};
 
 use super::button;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::review::{Review, Reviewer};
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::review::{Review, Reviewer};
 use crate::ui::session::Session;
 
 pub(super) fn title(review: &Review) -> String {

@@ -6,8 +6,8 @@ use kvorum_practice::{Kind, Link, ProblemSet, Progress};
 use yew::{Html, html};
 
 use super::button;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::round::{Round, Source};
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::round::{Round, Source};
 use crate::ui::session::Session;
 
 /// The card that follows the last problem, with the score and what the student can do next.

@@ -4,9 +4,9 @@ use kvorum_practice::Variable;
 use yew::{Html, html};
 
 use super::button;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::round::Attempt;
 use crate::model::AppState;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::round::Attempt;
 use crate::ui::session::Session;
 
 /// Shows the student's node and its variables, with buttons that deliver the problem's message and

@@ -10,8 +10,8 @@
 use kvorum_sim::program::Source;
 
 use crate::browser::storage;
+use crate::features::shared::student;
 use crate::ui::session::Session;
-use crate::ui::student;
 
 /// A slot's key in local storage is this prefix followed by its number.
 const SLOT_PREFIX: &str = "kvorum-draft-";

@@ -5,11 +5,13 @@ use kvorum_server_protocol::{BuildState, LabStatus};
 use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::{go, lab_server, opened_link, storage, tab, url};
+use crate::browser::{go, storage, tab, url};
+use crate::features::programs::lab_server;
 use crate::features::programs::module_runs;
 use crate::features::programs::program_loader::fetch_module;
-use crate::model::editor::EditorEvent;
-use crate::model::run::programs::{Lab, ProgramEvent};
+use crate::features::shared::opened_link;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::programs::{Lab, ProgramEvent};
 use crate::ui::session::Session;
 
 /// The session storage key for the server and the build that this tab applied last. It keeps a

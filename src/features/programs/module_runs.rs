@@ -9,8 +9,8 @@ use wasm_bindgen_futures::spawn_local;
 use crate::browser::go;
 use crate::features::programs::program_loader::fetch_module;
 use crate::model::Event;
-use crate::model::editor::EditorEvent;
-use crate::model::run::programs::ProgramEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::programs::ProgramEvent;
 use crate::ui::session::Session;
 
 /// Handles a module that the user has opened. If a run is waiting for it, that run gets it.

@@ -6,10 +6,11 @@ use kvorum_determinism::digest::Digest;
 use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::{dev_server, engine, go, lab_server, load_failure};
+use crate::browser::{dev_server, engine, go, load_failure};
+use crate::features::programs::lab_server;
 use crate::model::LoadState;
-use crate::model::run::modules::digests;
-use crate::model::run::programs::{NO_ENGINE, ProgramEvent};
+use crate::model::features::programs::modules::digests;
+use crate::model::features::programs::{NO_ENGINE, ProgramEvent};
 use crate::ui::session::Session;
 
 /// How often to check whether the engine has loaded.

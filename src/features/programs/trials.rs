@@ -16,7 +16,7 @@ use yew::Callback;
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, worker_count};
 use crate::browser::{clock, engine};
 use crate::model::LoadState;
-use crate::model::run::programs::ProgramEvent;
+use crate::model::features::programs::ProgramEvent;
 use crate::ui::session::Session;
 
 // The first line of a job. Testing shrinks a failing trial for the student, and grading doesn't.

@@ -20,20 +20,21 @@ use web_sys::{DragEvent, File};
 
 use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_in, read_bytes};
-use crate::browser::{deferred, dom, handout, opened_link, tab, url};
-use crate::features::blackboard::state::BoardEvent;
+use crate::browser::{deferred, dom, handout, tab, url};
 use crate::features::course::answer_files::{
     is_gradebooks_assignment, read_submission_files, send_to_gradebook,
 };
-use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::course::walkthrough::mistakes::mistakes_notice;
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::module_runs;
 use crate::features::runs::{logs, modules};
+use crate::features::shared::opened_link;
 use crate::model::Event;
-use crate::model::editor::EditorEvent;
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::homework::state::HomeworkEvent;
+use crate::model::features::observed::ObservedEvent;
 use crate::model::guide::request::GuideRequest;
-use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
 use crate::ui::session::Session;
 

@@ -9,7 +9,7 @@ use web_sys::File;
 
 use crate::browser::files::read_bytes;
 use crate::features::course::answer_files::read_submission_files;
-use crate::model::run::observed::ObservedEvent;
+use crate::model::features::observed::ObservedEvent;
 use crate::ui::session::Session;
 
 /// Merges the files into one recording if they're logs, and otherwise sends them to the gradebook.

@@ -23,15 +23,15 @@ use crate::features::runs::rows::item;
 use crate::features::runs::selection::Selection;
 use crate::features::runs::share_lesson::{SharedLesson, Target};
 use crate::features::runs::slides::{Slides, StillSource, StillsRow};
+use crate::features::shared::hand_out::{address_field, use_web_page};
+use crate::features::shared::link::{
+    MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_rerender,
+};
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_false, toggle};
 use crate::ui::widgets::fields::file_button;
-use crate::ui::widgets::hand_out::{address_field, use_web_page};
-use crate::ui::widgets::link::{
-    MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_rerender,
-};
 
 const OPENABLE_FILE_TYPES: &str =
     ".kvorum,.js,.wasm,.trace,.log,.ndjson,.jsonl,.patterns,.txt,text/plain";

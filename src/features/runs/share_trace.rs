@@ -8,11 +8,11 @@ use yew::{Html, Properties, classes, component, html, use_memo, use_state};
 use crate::browser::download::file_name;
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_file_button;
+use crate::features::shared::link::{Audience, Link, MAX_LINK_BYTES};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::link::{Audience, Link, MAX_LINK_BYTES};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {

@@ -13,12 +13,12 @@ use wasm_bindgen_futures::spawn_local;
 use crate::browser::{storage, task};
 use crate::features::runs::backup;
 use crate::features::runs::run_store::{DeletedRecord, RunStore, StorageError, StoreEntry};
+use crate::features::shared::student;
 use crate::model::Event;
 use crate::model::run::origin::RunSource;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
-use crate::ui::student;
 
 const OPEN_POLL_INTERVAL_MS: u32 = 100;
 

@@ -4,6 +4,5 @@ mod label_row;
 pub(crate) mod navigation;
 pub(crate) mod scale;
 pub(crate) mod scrubber;
-pub(crate) mod state;
 pub(crate) mod strip;
 pub(crate) mod transport;

@@ -3,7 +3,7 @@
 use kvorum_playground::{Input, Landmark};
 use yew::{Callback, Event, Html, MouseEvent, Properties, component, html};
 
-use crate::features::timeline::state::TimelineMessage;
+use crate::model::layout::timeline::TimelineMessage;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;
 use crate::ui::widgets::icons::{self, icon};

@@ -7,8 +7,8 @@ use kvorum_render::geometry::span::Span;
 use yew::{Html, Properties, component, html};
 
 use crate::features::timeline::scrubber::Scrubber;
-use crate::features::timeline::state::{SPEEDS, fixed_speed};
 use crate::model::keys::Shortcut;
+use crate::model::layout::timeline::{SPEEDS, fixed_speed};
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;

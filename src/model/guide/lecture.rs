@@ -9,8 +9,8 @@ use kvorum_course::{LECTURE_PLANS, LecturePart};
 use kvorum_playground::Input;
 use kvorum_server_protocol::Command;
 
-use crate::features::blackboard::state::BoardEvent;
 use crate::model::AppState;
+use crate::model::features::blackboard::state::BoardEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};

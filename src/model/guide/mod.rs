@@ -18,9 +18,9 @@ use kvorum_playground::view::Status;
 use kvorum_playground::{Input, Problem, Speed};
 use kvorum_sim::cluster::Action;
 
-use crate::features::class::state::FromWindow;
-use crate::features::course::homework::state::HomeworkDialog;
-use crate::model::class::participant::ParticipantEvent;
+use crate::model::features::class::participant::ParticipantEvent;
+use crate::model::features::homework::state::HomeworkDialog;
+use crate::model::features::second_window::state::FromWindow;
 use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, PendingStart};
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};

@@ -19,8 +19,8 @@ use kvorum_practice::Kinds;
 use kvorum_raft::{NodeId, Rule};
 use kvorum_sim::cluster::Action;
 
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::layout::main_view::ViewMode;
 
 /// A command that a key, the command palette, or a button can run. Only the ones listed in [`KEYS`]

@@ -12,13 +12,13 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_render::geometry::scale::nearest;
 use kvorum_sim::cluster::{Action, Hold};
 
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::practice::state::PracticeEvent;
-use crate::features::timeline::state::{SPEEDS, TimelineMessage, fixed_speed};
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::practice::state::PracticeEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::{MainViewMessage, Popup, ViewMode};
 use crate::model::layout::panels::{Dialog, PanelMessage, Sheet, Tab};
+use crate::model::layout::timeline::{SPEEDS, TimelineMessage, fixed_speed};
 use crate::model::notice::Notice;
 use crate::model::{AppState, Effect, Event};
 

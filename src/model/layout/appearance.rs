@@ -8,7 +8,7 @@ use kvorum_playground::director::{Beat, Director};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
-use crate::model::class::HostFocus;
+use crate::model::features::class::HostFocus;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, Note, Popup, PopupChange, ViewMode};

@@ -4,3 +4,4 @@ pub(crate) mod appearance;
 pub(crate) mod main_view;
 pub(crate) mod panels;
 pub(crate) mod screen;
+pub(crate) mod timeline;

@@ -4,8 +4,8 @@
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::layout::screen::Drawer;
 
 /// A tab in the Details drawer. Tabs are stored and sent to followers by index, so don't reorder

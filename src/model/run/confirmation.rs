@@ -8,9 +8,9 @@ use kvorum_raft::store::Key;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::practice::state::PracticeEvent;
-use crate::model::editor::EditorEvent;
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::practice::state::PracticeEvent;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;

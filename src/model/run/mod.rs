@@ -3,16 +3,11 @@
 mod clients;
 pub(crate) mod confirmation;
 pub(crate) mod demonstrations;
-mod etcd_consent;
-pub(crate) mod from_board;
 pub(crate) mod home;
 pub(crate) mod inputs;
 pub(crate) mod introductions;
-pub(crate) mod modules;
 pub(crate) mod names;
-pub(crate) mod observed;
 pub(crate) mod origin;
 pub(crate) mod pending_events;
 pub(crate) mod previous;
-pub(crate) mod programs;
 pub(crate) mod saving;

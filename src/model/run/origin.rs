@@ -4,12 +4,12 @@ use kvorum_playground::{Archive, Bookmark, Input, LinkStart, RunId, SavedRun, Sp
 use kvorum_server_protocol::{LiveRun, StorageEntry};
 use kvorum_trace::{Observation, TRACE_MARK};
 
+use crate::model::features::observed::Observed;
+use crate::model::features::programs::is_javascript;
+use crate::model::features::programs::modules::TraceFallback;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::introductions;
-use crate::model::run::modules::TraceFallback;
-use crate::model::run::observed::Observed;
 use crate::model::run::previous::{PreviousRun, RunCopy};
-use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::TabRun;
 use crate::model::{AppState, Effect, Event};
 

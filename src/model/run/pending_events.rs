@@ -12,13 +12,13 @@ use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::practice::state::PracticeEvent;
-use crate::model::editor::EditorEvent;
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::observed::ObservedEvent;
+use crate::model::features::practice::state::PracticeEvent;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::MainViewMessage;
-use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
 use crate::model::startup::StorageKey;
 use crate::model::{AppState, Effect, Event};

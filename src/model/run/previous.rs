@@ -6,11 +6,11 @@ use kvorum_server_protocol::StorageEntry;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::model::AppState;
+use crate::model::features::programs::is_javascript;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::run::origin::{Opening, RunSource};
-use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::may_fit_storage;
 use crate::model::startup::StorageKey;
 

@@ -26,8 +26,8 @@ use kvorum_server_protocol::{
 
 use self::requests::Requests;
 use self::store::Store;
-use crate::model::class::Followers;
 use crate::model::event::Visibility;
+use crate::model::features::class::Followers;
 use crate::model::guide::request::GuideRequest;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::{Origin, RunSource};

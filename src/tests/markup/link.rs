@@ -3,7 +3,7 @@
 use kvorum_course::MAX_FORM_FIELD_CHARS;
 use yew::LocalServerRenderer;
 
-use crate::ui::widgets::link::{Audience, Link, MAX_LINK_BYTES, Props};
+use crate::features::shared::link::{Audience, Link, MAX_LINK_BYTES, Props};
 
 async fn render_link(length: usize) -> String {
     let props = Props {

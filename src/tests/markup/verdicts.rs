@@ -8,7 +8,7 @@ use yew::{BaseComponent, LocalServerRenderer};
 
 use crate::features::details::checks::{self, ChecksTab};
 use crate::features::diagrams::clients::ClientsView;
-use crate::model::run::observed::ObservedEvent;
+use crate::model::features::observed::ObservedEvent;
 use crate::model::startup::StartupContext;
 use crate::model::{AppState, Event};
 use crate::ui::handles::{FeedProps, Handles};

@@ -10,7 +10,7 @@ use super::action;
 use super::class::{participant, receive};
 use super::world::World;
 use crate::app::runtime::announcer::Announcer;
-use crate::model::class::HostFocus;
+use crate::model::features::class::HostFocus;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::{AppState, Event};

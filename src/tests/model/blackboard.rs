@@ -7,7 +7,7 @@ use kvorum_sim::cluster::{Action, MessageAction, MessageRef};
 
 use super::world::World;
 use super::{action, run_state};
-use crate::features::blackboard::state::BoardEvent;
+use crate::model::features::blackboard::state::BoardEvent;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 

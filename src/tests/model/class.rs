@@ -13,10 +13,10 @@ use kvorum_server_protocol::{
 };
 
 use super::{action, run_state};
-use crate::features::class::state::{FromWindow, WindowEvent};
-use crate::model::class::HostFocus;
-use crate::model::class::participant::{Connection, ParticipantEvent};
 use crate::model::event::Visibility;
+use crate::model::features::class::HostFocus;
+use crate::model::features::class::participant::{Connection, ParticipantEvent};
+use crate::model::features::second_window::state::{FromWindow, WindowEvent};
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::server::ServerEvent;

@@ -2,7 +2,7 @@
 
 use super::world::World;
 use super::{paused_after, run_state};
-use crate::model::editor::EditorEvent;
+use crate::model::features::editor::EditorEvent;
 use crate::model::keys::Shortcut;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::screen::{Drawer, Mode};

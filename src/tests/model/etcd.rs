@@ -5,8 +5,8 @@ use kvorum_trace::FromObserver;
 
 use super::action;
 use super::world::World;
+use crate::model::features::observed::ObservedEvent;
 use crate::model::keys::Shortcut;
-use crate::model::run::observed::ObservedEvent;
 use crate::model::startup::Role;
 use crate::model::{Effect, Event};
 

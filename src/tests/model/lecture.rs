@@ -6,8 +6,8 @@ use kvorum_server_protocol::{ClassQuestion, ClassView, Command, FromServer, Host
 
 use super::action;
 use super::world::World;
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::class::state::WindowEvent;
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::second_window::state::WindowEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;

@@ -4,7 +4,7 @@ use kvorum_import::is_trace;
 use kvorum_raft::NodeId;
 
 use super::paused_after;
-use crate::model::run::observed::ObservedEvent;
+use crate::model::features::observed::ObservedEvent;
 
 const SLOW_DISK_LOG: &str =
     include_str!("../../../tests/library/readers/samples/excerpts/slow-disk.log");

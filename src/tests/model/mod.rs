@@ -48,8 +48,8 @@ use kvorum_sim::cluster::Action;
 use test_support::sweep;
 use world::{Part, World};
 
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::event::Visibility;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::layout::appearance::AppearanceMessage;

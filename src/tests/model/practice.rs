@@ -7,14 +7,14 @@ use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
 use super::{action, run_state};
-use crate::features::course::homework::state::HomeworkDialog;
-use crate::features::practice::state::review::{Review, Reviewer};
-use crate::features::practice::state::round::Round;
-use crate::features::practice::state::{PracticeEvent, PracticeView};
 use crate::model::Effect;
+use crate::model::features::homework::state::HomeworkDialog;
+use crate::model::features::practice::state::review::{Review, Reviewer};
+use crate::model::features::practice::state::round::Round;
+use crate::model::features::practice::state::{PracticeEvent, PracticeView};
+use crate::model::features::student::StudentEvent;
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
-use crate::model::student::StudentEvent;
 
 fn open(query: &str) -> World {
     let mut world = World::open(query, false, 1);

@@ -5,7 +5,7 @@ use kvorum_practice::Kind;
 
 use super::world::World;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
-use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::model::features::practice::state::{PracticeEvent, PracticeView};
 
 fn answer_correctly(world: &mut World) {
     let key = world.state.practice.attempt().expect("a problem").problem.key().clone();

@@ -12,8 +12,8 @@ use super::action;
 use super::server::Server;
 use super::store_server::StoreServer;
 use super::world::World;
+use crate::model::features::slide::SlideCommand::{self, Back, End, Hide, Next, Resume, Start};
 use crate::model::guide::request::GuideRequest;
-use crate::model::slide::SlideCommand::{self, Back, End, Hide, Next, Resume, Start};
 use crate::model::startup::{StartupContext, StorageKey};
 use crate::model::{AppState, Effect, Event};
 

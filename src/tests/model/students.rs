@@ -19,13 +19,13 @@ use super::action;
 use super::local_storage::TabStorage;
 use super::world::World;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
-use crate::features::practice::state::PracticeEvent;
-use crate::model::editor::EditorEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::student::StudentEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::run::saving::StorageEvent;
-use crate::model::student::StudentEvent;
 
 const CHALLENGE: &str = "quiet-election";
 const CHALLENGE_HINTS: usize = 2;

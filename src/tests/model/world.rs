@@ -12,13 +12,13 @@ use kvorum_sim::program::{self, Context, Engine, Failure, ProgramValue, Source, 
 
 use super::local_storage::TabStorage;
 use super::server::Server;
-use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
-use crate::model::run::programs::ProgramEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::programs::ProgramEvent;
+use crate::model::features::student::StudentEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::server::ServerEvent;
 use crate::model::startup::{Role, StartupContext, StorageKey, has_content_parameter};
-use crate::model::student::StudentEvent;
 use crate::model::{AppState, Effect, Event, LoadState};
 
 /// A source of delayed responses. Each has its own queue of tasks.

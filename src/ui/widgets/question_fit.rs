@@ -15,15 +15,15 @@ const ATTRIBUTE: &str = "data-fit";
 const LAYOUTS: [&str; 4] = ["dense", "wide", "full", "full-small"];
 
 #[derive(Clone, Properties, PartialEq)]
-pub(super) struct Props {
+pub(crate) struct Props {
     /// The texts that take up room.
-    pub(super) texts: Vec<String>,
-    pub(super) has_tally: bool,
+    pub(crate) texts: Vec<String>,
+    pub(crate) has_tally: bool,
 }
 
 /// Keeps the guide that contains it fitted whenever the props or the guide's size change.
 #[component]
-pub(super) fn QuestionFit(props: &Props) -> Html {
+pub(crate) fn QuestionFit(props: &Props) -> Html {
     let marker = use_node_ref();
     use_effect_with(props.clone(), {
         let marker = marker.clone();

@@ -14,7 +14,7 @@ use crate::features::class::bar::{hint, results_text, tally_text};
 use crate::features::course::outcome::outcome_text;
 use crate::features::course::story::needs_caption;
 use crate::model::AppState;
-use crate::model::class::participant::{Connection, ParticipantView};
+use crate::model::features::class::participant::{Connection, ParticipantView};
 use crate::model::guide::activity::Activity;
 use crate::model::guide::is_lesson_disturbed;
 use crate::model::layout::screen::Mode;

@@ -15,9 +15,9 @@ use crate::browser::{clock, dom, focus};
 use crate::features::code::props::Props;
 use crate::features::course::homework::is_solution_locked;
 use crate::features::programs::trials::{self, WorkerReport};
+use crate::features::shared::student;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
-use crate::ui::student;
 use crate::ui::versions::{VersionList, Versions};
 use crate::ui::widgets::other_versions::VersionChoice;
 

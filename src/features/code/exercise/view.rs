@@ -11,9 +11,9 @@ use crate::features::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::features::code::report::VerdictView;
 use crate::features::course::homework::assignment_terms;
 use crate::features::course::homework::student::assignment::NextPartButton;
+use crate::features::shared::student::student_label;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
-use crate::ui::student::student_label;
 use crate::ui::widgets::events::selected_index;
 use crate::ui::widgets::text::marked_text::formatted_text;
 

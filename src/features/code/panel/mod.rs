@@ -22,13 +22,13 @@ use crate::features::code::exercise::{ExerciseMessage, ExerciseState, restore_us
 use crate::features::code::props::Props;
 use crate::features::code::wrong_step::WrongStepCache;
 use crate::features::programs::drafts::Draft;
+use crate::features::shared::student;
 use crate::model::LoadState;
-use crate::model::editor::EditorEvent;
+use crate::model::features::editor::EditorEvent;
+use crate::model::features::programs::ProgramEvent;
+use crate::model::features::student::StudentEvent;
 use crate::model::guide::request::GuideRequest;
-use crate::model::run::programs::ProgramEvent;
-use crate::model::student::StudentEvent;
 use crate::ui::session::Session;
-use crate::ui::student;
 
 /// How long after the last keystroke the program runs.
 const DEBOUNCE_MS: u32 = 350;

@@ -10,9 +10,9 @@ use yew::{Callback, Html, html};
 use crate::browser::{dom, focus};
 use crate::features::course::contents::item::ItemButton;
 use crate::features::course::contents::next_lesson;
+use crate::features::shared::thumbnail::Thumbnail;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::thumbnail::Thumbnail;
 
 /// The name of the last chapter, which has no lesson file to name it.
 const EXERCISES_CHAPTER: &str = "build-it";

@@ -12,13 +12,13 @@ use crate::features::course::homework::HomeworkMenu;
 use crate::features::course::plans::lecture_plans;
 use crate::features::course::practice_links;
 use crate::features::course::walkthrough::list::{WalkthroughChapter, WalkthroughTools};
+use crate::features::shared::figures::blackboard_buttons;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
 use crate::ui::widgets::dialog_tabs::DialogTabs;
 use crate::ui::widgets::events::set_state;
-use crate::ui::widgets::figures::blackboard_buttons;
 
 pub(super) use self::item::ItemButton;
 

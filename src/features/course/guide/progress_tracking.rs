@@ -8,9 +8,9 @@ use kvorum_playground::view::Subject;
 use crate::browser::clock;
 use crate::features::course::guide::Guide;
 use crate::features::course::guide::content::{GuideContent, NextLinks, links_after};
+use crate::features::shared::student;
 use crate::model::guide::activity::ActiveChallenge;
 use crate::model::guide::is_lesson_finished;
-use crate::ui::student;
 
 impl Guide {
     /// Returns the content for a lesson's step or summary. If the student has moved to another step

@@ -2,7 +2,7 @@
 
 use yew::{Html, Properties, component, html};
 
-use crate::features::course::homework::state::HomeworkDialog;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::menu_item;

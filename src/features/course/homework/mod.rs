@@ -7,7 +7,6 @@ mod grading;
 pub(crate) mod lesson_check;
 mod menu;
 mod review;
-pub(crate) mod state;
 pub(crate) mod student;
 mod teacher;
 #[cfg(test)]

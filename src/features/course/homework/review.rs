@@ -2,8 +2,8 @@
 
 use kvorum_course::PracticeSubmission;
 
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::review::{Review, Reviewer};
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::review::{Review, Reviewer};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_now;
 

@@ -9,11 +9,12 @@ use kvorum_course::{
 };
 use kvorum_render::format::sentences::sentence;
 
-use crate::browser::{opened_link, random, url};
+use crate::browser::{random, url};
 use crate::features::course::homework::student::stored::{
     assignment_links, first_valid_assignment,
 };
 use crate::features::course::walkthrough::mistakes::mistakes_notice;
+use crate::features::shared::opened_link;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::notice::{Notice, Offer};

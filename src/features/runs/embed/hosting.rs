@@ -8,10 +8,10 @@ use crate::browser::download::download;
 use crate::browser::{handout, public_address};
 use crate::features::runs::embed::frame::{APP_FILE, SCRIPT_FILE};
 use crate::features::runs::rows::saved_as_status;
+use crate::features::shared::hand_out::{PACKING, PACKING_FAILED, address_field};
 use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::hand_out::{PACKING, PACKING_FAILED, address_field};
 
 const SCRIPT: &str = include_str!("../../../../assets/slides.js");
 

@@ -24,11 +24,11 @@ use crate::features::course::homework::lesson_check::{
 };
 use crate::features::runs::moment::Moment;
 use crate::features::runs::slides::{StillSource, StillsRow};
-use crate::model::run::programs::ProgramEvent;
+use crate::features::shared::link::{copy_to_clipboard, select_all_on_focus, use_rerender};
+use crate::model::features::programs::ProgramEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, menu_item, status_line};
 use crate::ui::widgets::events::{callback, set_false, toggle};
-use crate::ui::widgets::link::{copy_to_clipboard, select_all_on_focus, use_rerender};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct ButtonProps {

@@ -9,8 +9,8 @@ use std::rc::Rc;
 use kvorum_course::Record;
 use yew::{Callback, Html, LocalServerRenderer, Properties, component};
 
+use crate::model::features::student::StudentEvent;
 use crate::model::startup::StartupContext;
-use crate::model::student::StudentEvent;
 use crate::model::{AppState, Effect, Event};
 use crate::ui::session::Session;
 

@@ -3,9 +3,9 @@
 use kvorum_practice::{Kind, Link, Outcome, Problem, ProblemSet, Response};
 
 use super::{has_button, open, render, text_of};
-use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::watch_bar::watch_bar;
 use crate::features::practice::{header_status, screen};
+use crate::model::features::practice::state::PracticeEvent;
 use crate::ui::session::Session;
 
 /// Opens a set of two RequestVote problems, and returns the app with the first problem.

@@ -24,8 +24,8 @@ use yew::{
 use crate::browser::{focus, tab};
 use crate::features::course::answer_files::read_submission_files;
 use crate::features::course::homework::grading::gradebook::GradebookView;
-use crate::features::course::homework::state::HomeworkEvent;
 use crate::model::Event;
+use crate::model::features::homework::state::HomeworkEvent;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::rc_by_pointer::RcByPointer;

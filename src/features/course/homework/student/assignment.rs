@@ -7,19 +7,19 @@ use yew::{Callback, Html, Properties, component, html, use_memo};
 use crate::browser::download::is_sandboxed;
 use crate::browser::{random, storage};
 use crate::features::course::homework::review::open_review;
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::use_name_field;
 use crate::features::course::homework::student::part_row::{PartAction, PartKind, PartRow};
 use crate::features::course::homework::student::stored::{
     assignment_links, first_valid_assignment,
 };
-use crate::features::practice::state::PracticeEvent;
-use crate::features::practice::state::review::Reviewer;
+use crate::features::shared::student::{change, record, use_results_of_other_tabs};
+use crate::model::features::homework::state::HomeworkDialog;
+use crate::model::features::practice::state::PracticeEvent;
+use crate::model::features::practice::state::review::Reviewer;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
-use crate::ui::student::{change, record, use_results_of_other_tabs};
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::events::callback;
 

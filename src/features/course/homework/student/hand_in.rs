@@ -8,18 +8,18 @@ use yew::{
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::public_address;
 use crate::features::course::homework::form::{file_name, select_field};
-use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::answer::{submission_status, task_title};
 use crate::features::course::homework::student::name::use_name_field;
 use crate::features::course::homework::student::part_row::{PartKind, PartRow};
 use crate::features::course::homework::student::work::submissions;
+use crate::features::shared::link::{Audience, Link, copy_to_clipboard, select_all_on_focus};
 use crate::model::AppState;
+use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::guide::activity::Activity;
 use crate::model::keys::Shortcut;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_state};
-use crate::ui::widgets::link::{Audience, Link, copy_to_clipboard, select_all_on_focus};
 
 /// Submissions that can be handed in together.
 struct Bundle {

@@ -9,9 +9,9 @@ use crate::browser::focus;
 use crate::features::course::homework::form::text_field;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
+use crate::features::shared::student;
 use crate::model::Event;
 use crate::model::startup::StorageKey;
-use crate::ui::student;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::problem_alert;
 

@@ -2,7 +2,8 @@
 
 use kvorum_course::Assignment;
 
-use crate::browser::{handout, opened_link, storage};
+use crate::browser::{handout, storage};
+use crate::features::shared::opened_link;
 use crate::model::startup::StorageKey;
 
 /// Returns the links that may be the student's assignment, most likely first. The URL works even if

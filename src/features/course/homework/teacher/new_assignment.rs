@@ -19,11 +19,11 @@ use crate::features::course::homework::teacher::practice_offer::{
     PracticeSetForm, existing_sets_section, new_set_section,
 };
 use crate::features::course::walkthrough::stored;
+use crate::features::shared::link::{Audience, Link};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::dialog::{Dialog, PersistentDialogProps, close_callback};
 use crate::ui::widgets::events::{callback, set_state, toggle};
 use crate::ui::widgets::fields::text_file_button;
-use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 const LOCK_HELP: &str = "Students can see a solution only after they've solved the task, but they \

@@ -35,7 +35,7 @@ use crate::features::course::homework::grading::dialog::on_watch_run;
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::student::work::as_practice_submission;
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
-use crate::features::practice::state::review::Reviewer;
+use crate::model::features::practice::state::review::Reviewer;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 use crate::ui::stored_value::StoredValue;

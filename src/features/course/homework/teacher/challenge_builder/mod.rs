@@ -27,12 +27,12 @@ use crate::features::course::homework::form::{
     dialog_section, file_name, select_field, text_field,
 };
 use crate::features::course::storage::{DRAFT, StoredDraft};
+use crate::features::shared::link::{Audience, Link};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, PersistentDialogProps, close_callback, close_then_send};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::fields::text_area;
-use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::other_versions::{VersionChoice, other_versions};
 use crate::ui::widgets::text::marked_text::{problem_alert, problem_text};
 

@@ -1,7 +1,9 @@
 //! Connects homework to the rest of the app: the dialogs, the notices, and the browser's storage.
 
-use crate::features::course::homework::state::{HomeworkEvent, Request};
+pub(crate) mod state;
+
 use crate::model::AppState;
+use crate::model::features::homework::state::{HomeworkEvent, Request};
 use crate::model::layout::panels::Dialog;
 use crate::model::startup::StorageKey;
 

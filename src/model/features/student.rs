@@ -30,7 +30,7 @@ pub(crate) struct Student {
     /// How often the student has changed. Components that hold someone's work use this as a key.
     pub(crate) generation: u32,
     /// A link whose problems depend on the student's results, and which opens once those are read.
-    pub(super) pending_practice: Option<Link>,
+    pub(in crate::model) pending_practice: Option<Link>,
 }
 
 impl AppState {
@@ -40,12 +40,12 @@ impl AppState {
         (!name.is_empty() && !self.has_audience()).then_some(name)
     }
 
-    pub(super) fn update_record(&mut self, update: RecordUpdate) {
+    pub(in crate::model) fn update_record(&mut self, update: RecordUpdate) {
         self.emit(Effect::UpdateRecord(Box::new(update)));
     }
 
     #[inline(never)]
-    pub(super) fn on_student_event(&mut self, event: StudentEvent) {
+    pub(in crate::model) fn on_student_event(&mut self, event: StudentEvent) {
         match event {
             StudentEvent::Read(record) => self.recall(&record),
             StudentEvent::RunsExercise => self.save_run_as_students(),

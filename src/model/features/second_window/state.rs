@@ -3,7 +3,7 @@
 //!
 //! The window doesn't need a Kvorum server, because this tab sends it the same messages that a
 //! server would send to a participant. [`SecondWindow`] knows nothing about the rest of the app. It
-//! returns [`Request`]s, which `model/hosts/second_window.rs` carries out.
+//! returns [`Request`]s, which `model/features/second_window/mod.rs` carries out.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::Playground;

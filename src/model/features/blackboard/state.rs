@@ -1,16 +1,16 @@
 //! The logs on the blackboard, which answers are revealed, and the function that updates them.
 //!
 //! [`Blackboard::update`] knows nothing about the cluster or the rest of the app. It returns
-//! [`Request`]s, which `model/hosts/blackboard.rs` carries out.
+//! [`Request`]s, which `model/features/blackboard/mod.rs` carries out.
 
 use kvorum_board::{Board, Ending, FIGURES, Square, Story, migrate};
 use kvorum_practice::blackboard_exercise;
 use serde::{Deserialize, Serialize};
 
 // The positions of the three answers in `Blackboard::hidden`.
-pub(super) const POSSIBLE_ANSWER: usize = 0;
-pub(super) const WINNERS_ANSWER: usize = 1;
-pub(super) const SAFE_ANSWER: usize = 2;
+pub(crate) const POSSIBLE_ANSWER: usize = 0;
+pub(crate) const WINNERS_ANSWER: usize = 1;
+pub(crate) const SAFE_ANSWER: usize = 2;
 
 /// The longest text that fits in a message to the followers.
 const MAX_SHARED_BYTES: usize = 2_000;

@@ -1,10 +1,12 @@
 //! Connects the second window to the rest of the app: the run, the class, and the tab's storage.
 
+pub(crate) mod state;
+
 use kvorum_class::question_of;
 use kvorum_server_protocol::ClassView;
 
-use crate::features::class::state::{Context, Request, WindowEvent};
-use crate::model::class::Followers;
+use crate::model::features::class::Followers;
+use crate::model::features::second_window::state::{Context, Request, WindowEvent};
 use crate::model::startup::StorageKey;
 use crate::model::{AppState, Effect};
 

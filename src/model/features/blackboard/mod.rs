@@ -1,12 +1,17 @@
 //! Connects the blackboard to the rest of the app: the URL, the tab's storage, the main view, and
-//! the class. `model/run/from_board.rs` turns a board into a run.
+//! the class. `model/features/blackboard/from_board.rs` turns a board into a run.
+
+pub(crate) mod from_board;
+pub(crate) mod state;
 
 use kvorum_board::Board;
 use kvorum_render::format::address::BoardLink;
 
-use crate::features::blackboard::state::{Blackboard, BoardEvent, BoardView, Context, Request};
+use crate::model::features::blackboard::from_board::LoadedBoard;
+use crate::model::features::blackboard::state::{
+    Blackboard, BoardEvent, BoardView, Context, Request,
+};
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
-use crate::model::run::from_board::LoadedBoard;
 use crate::model::startup::StorageKey;
 use crate::model::{AppState, Effect};
 

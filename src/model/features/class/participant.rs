@@ -10,10 +10,10 @@ use kvorum_server_protocol::{
     inputs_for_mirror, read, tidy, write,
 };
 
-use crate::features::class::state::{FromWindow, HEARTBEAT_TIMEOUT_MS};
-use crate::model::class::vote::Vote;
-use crate::model::class::{HostFocus, HostPin};
 use crate::model::event::Visibility;
+use crate::model::features::class::vote::Vote;
+use crate::model::features::class::{HostFocus, HostPin};
+use crate::model::features::second_window::state::{FromWindow, HEARTBEAT_TIMEOUT_MS};
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::layout::screen::Mode;
 use crate::model::notice::{Expiry, Notice};

@@ -2,7 +2,7 @@
 //! updates them.
 //!
 //! [`HomeworkState::update`] knows nothing about the rest of the app. It returns [`Request`]s,
-//! which `model/hosts/homework.rs` carries out.
+//! which `model/features/homework/mod.rs` carries out.
 
 use kvorum_course::{ASSIGNMENT_MARK, Assignment, BadHomework, PracticeSubmission, SubmittedWork};
 use kvorum_grading::Submissions;

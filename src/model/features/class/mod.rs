@@ -1,7 +1,7 @@
 //! Tabs that mirror another tab: the participants in a class, and a teacher's second window.
 //!
 //! The host's side of a class is in [`server`](crate::model::server), because the host runs the
-//! server's cluster. The teacher's side of a second window is in `features/class/state.rs`.
+//! server's cluster. The teacher's side of a second window is in `model/features/second_window/state.rs`.
 
 pub(crate) mod participant;
 mod subject;
@@ -14,8 +14,8 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::{Instant, RunPosition};
 use serde::{Deserialize, Serialize};
 
-use crate::features::blackboard::state::BoardView;
 use crate::model::AppState;
+use crate::model::features::blackboard::state::BoardView;
 use crate::model::layout::main_view::{ComparedNodes, Highlight, ViewMode};
 use crate::model::layout::panels::Tab;
 use crate::model::layout::screen::Mode;
@@ -79,7 +79,7 @@ impl AppState {
     }
 
     /// What the host is looking at, if this tab is following one.
-    pub(super) fn followed_focus(&self) -> Option<&HostFocus> {
+    pub(in crate::model) fn followed_focus(&self) -> Option<&HostFocus> {
         self.participant().filter(|view| view.follows()).map(|view| &view.host)
     }
 

@@ -14,10 +14,10 @@ use yew::{
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::{dom, public_address};
+use crate::features::shared::hand_out::HandOut;
 use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::dialog::{Dialog, status_line};
 use crate::ui::widgets::events::{callback, set_false, toggle};
-use crate::ui::widgets::hand_out::HandOut;
 
 /// Too many applications truncate longer links.
 pub(crate) const MAX_LINK_BYTES: usize = 16_000;

@@ -1,12 +1,14 @@
 //! Connects practice mode to the rest of the app: the URL, the tab's storage, and the cluster.
 
+pub(crate) mod state;
+
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Speed};
 use kvorum_practice::{Link, Problem, Watch};
 
-use crate::features::blackboard::state::BoardEvent;
-use crate::features::course::homework::state::HomeworkDialog;
-use crate::features::practice::state::{
+use crate::model::features::blackboard::state::BoardEvent;
+use crate::model::features::homework::state::HomeworkDialog;
+use crate::model::features::practice::state::{
     Practice, PracticeEvent, PracticeView, Request, WatchedRun,
 };
 use crate::model::guide::request::GuideRequest;

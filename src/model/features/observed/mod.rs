@@ -1,6 +1,8 @@
 //! Shows an *observed* cluster in place of the playground. It's either a real cluster that's
 //! running now or a recording of one.
 
+mod etcd_consent;
+
 use std::rc::Rc;
 
 use kvorum_playground::view::{ConsoleKind, Explanation, RequestFacts, Traffic, View};

@@ -11,9 +11,9 @@ use kvorum_course::{Record, RecordStorage, RecordUpdate, Records, StorageProblem
 use yew::{Html, hook, html, use_effect_with};
 
 use crate::browser::{dom, storage, url};
+use crate::model::features::student::StudentEvent;
 use crate::model::run::saving::StorageEvent;
 use crate::model::startup::StorageKey;
-use crate::model::student::StudentEvent;
 use crate::ui::session::Session;
 
 thread_local! {

@@ -71,7 +71,7 @@ struct EditorInputs {
 impl Editor {
     /// Creates the editor's state at startup. It selects the exercise in the URL, or else the one
     /// that the user worked on last. A link to a run takes priority over any exercise.
-    pub(super) fn new(startup: &StartupContext) -> Self {
+    pub(in crate::model) fn new(startup: &StartupContext) -> Self {
         if startup.link.is_some() {
             return Self::default();
         }
@@ -89,17 +89,17 @@ impl Editor {
     }
 
     /// Whether the editor was open the last time that the state was reconciled.
-    pub(super) fn is_synced(&self) -> bool {
+    pub(in crate::model) fn is_synced(&self) -> bool {
         self.synced_inputs.is_some()
     }
 
     /// Keeps the editor from replacing `run` until the user edits the program or asks to run it.
-    pub(super) fn protect_run(&mut self, run: RunId) {
+    pub(in crate::model) fn protect_run(&mut self, run: RunId) {
         self.protected_run = Some(run);
     }
 
     /// Makes the preview permanent, so closing the editor won't restore the run that it replaced.
-    pub(super) fn forget_preview(&mut self) {
+    pub(in crate::model) fn forget_preview(&mut self) {
         self.preview = None;
     }
 
@@ -148,7 +148,7 @@ impl AppState {
     }
 
     #[inline(never)]
-    pub(super) fn on_editor_event(&mut self, event: EditorEvent) {
+    pub(in crate::model) fn on_editor_event(&mut self, event: EditorEvent) {
         match event {
             EditorEvent::Preview(program, cluster) => self.start_preview(program, cluster),
             EditorEvent::Edited => {
@@ -167,7 +167,7 @@ impl AppState {
 
     /// Notifies the editor component if anything that it depends on has changed.
     #[inline(never)]
-    pub(super) fn reconcile_editor(&mut self) {
+    pub(in crate::model) fn reconcile_editor(&mut self) {
         if !self.is_editor_open() {
             self.editor.is_edited = false;
             self.editor.synced_inputs = None;
@@ -250,7 +250,7 @@ impl AppState {
 
     /// Reacts to the user entering or leaving *Code* mode. Entering protects the current run from
     /// being replaced, and leaving ends any preview.
-    pub(super) fn on_code_mode_change(&mut self) {
+    pub(in crate::model) fn on_code_mode_change(&mut self) {
         if self.appearance.screen.mode == Mode::Code {
             let (shown_run, opening_run) = self.run_ids();
             self.editor.protect_run(opening_run.unwrap_or(shown_run));
@@ -268,7 +268,7 @@ impl AppState {
     }
 
     /// Opens the editor, or explains why it isn't available.
-    pub(super) fn open_editor(&mut self) {
+    pub(in crate::model) fn open_editor(&mut self) {
         if self.is_editor_available() {
             self.set_mode(Mode::Code);
         } else {
@@ -279,14 +279,14 @@ impl AppState {
     }
 
     /// Closes the editor and returns to the mode that was active before it.
-    pub(super) fn close_editor(&mut self) {
+    pub(in crate::model) fn close_editor(&mut self) {
         if self.appearance.screen.mode == Mode::Code {
             self.set_mode(self.appearance.before_code);
         }
     }
 
     /// Leaves any exercise and, if the editor is available, shows the run's Go module in it.
-    pub(super) fn open_module_code(&mut self) {
+    pub(in crate::model) fn open_module_code(&mut self) {
         self.select_exercise(None);
         if self.is_editor_available() {
             self.open_editor();
@@ -294,7 +294,7 @@ impl AppState {
     }
 
     /// Opens a *Build it* exercise, which ends any lesson. Pass `None` to leave the exercise.
-    pub(super) fn select_exercise(&mut self, exercise_id: Option<&'static str>) {
+    pub(in crate::model) fn select_exercise(&mut self, exercise_id: Option<&'static str>) {
         self.editor.exercise = exercise_id.map(String::from);
         self.store(StorageKey::Exercise, Some(exercise_id.unwrap_or_default().to_string()));
         if let Some(name_in_url) = self.startup.parameter("stage") {
@@ -323,7 +323,7 @@ impl AppState {
     /// Starts a new cluster with the program that has this weakness, opens the editor, and searches
     /// for a counterexample.
     #[inline(never)]
-    pub(super) fn start_counterexample_search(&mut self, weakness: &'static Weakness) {
+    pub(in crate::model) fn start_counterexample_search(&mut self, weakness: &'static Weakness) {
         // Leave any exercise or lesson.
         self.select_exercise(None);
         self.run_guide_request(GuideRequest::Leave);

@@ -8,8 +8,8 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
 use kvorum_trace::Observation;
 
+use crate::model::features::observed::ObservedEvent;
 use crate::model::notice::Notice;
-use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::{Opening, Origin, RunSource};
 use crate::model::{AppState, Effect};
 

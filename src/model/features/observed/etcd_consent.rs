@@ -22,7 +22,7 @@ impl AppState {
     }
 
     /// What to ask before `input` is sent to etcd, if anything.
-    pub(super) fn etcd_confirmation(&self, input: &Input) -> Option<Confirmation> {
+    pub(in crate::model) fn etcd_confirmation(&self, input: &Input) -> Option<Confirmation> {
         let Origin::Observed(observed) = &self.origin else { return None };
         let needs_confirmation = |action: &Action| match action {
             // There's no point in asking about an action that will be rejected.
@@ -33,14 +33,14 @@ impl AppState {
         self.etcd_actions(input).iter().any(needs_confirmation).then_some(Confirmation::EtcdChange)
     }
 
-    pub(super) fn consent_to_etcd_changes(&mut self) {
+    pub(in crate::model) fn consent_to_etcd_changes(&mut self) {
         if let Origin::Observed(observed) = &mut self.origin {
             observed.has_consent = true;
         }
     }
 
     /// The actions that `input` asks etcd for. Those in a `repeat` are listed only once.
-    pub(super) fn etcd_actions(&self, input: &Input) -> Vec<Action> {
+    pub(in crate::model) fn etcd_actions(&self, input: &Input) -> Vec<Action> {
         match input {
             Input::Act(action) => vec![action.clone()],
             Input::Together(actions) => actions.clone(),

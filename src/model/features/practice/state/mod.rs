@@ -1,7 +1,7 @@
 //! Practice mode's state, and the function that updates it.
 //!
 //! [`Practice::update`] knows nothing about the cluster or the rest of the app. It returns
-//! [`Request`]s, which `model/hosts/practice.rs` carries out. `round.rs` tracks the set that is
+//! [`Request`]s, which `model/features/practice/mod.rs` carries out. `round.rs` tracks the set that is
 //! being solved.
 
 pub(crate) mod review;

@@ -1,6 +1,8 @@
 //! Keeps a run that contains a program from playing until it's ready. The run may have to wait for
 //! the JavaScript engine, for its Go module, or, if it was shared, for the user's consent.
 
+pub(crate) mod modules;
+
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Input, MirrorUpdate};
 use kvorum_script::has_program;
@@ -10,9 +12,9 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
+use crate::model::features::programs::modules::MissingModules;
 use crate::model::guide::activity::PendingStart;
 use crate::model::notice::{Expiry, Notice};
-use crate::model::run::modules::MissingModules;
 use crate::model::{AppState, Effect, Event};
 
 const PROGRAM_WAITS_FOR_BUILD: &str =
