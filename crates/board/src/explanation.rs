@@ -3,15 +3,15 @@
 
 use std::cmp::Reverse;
 
+use kvorum_determinism::text::counts::{counted, noun};
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
+use kvorum_solver::model::{Reign, Square, Term, can_win, format_log, majority, voters};
+use kvorum_solver::{Contradiction, Goal, Naming, NoHistory, default_node_name};
 
-use crate::contradiction::{self, Contradiction};
-use crate::history::{self, Possibility};
-use crate::model::{Log, Reign, Term, can_win, majority, voters};
+use crate::Board;
 use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
-use crate::words::{default_node_name, format_log, singular_or_plural};
-use crate::{Board, MAX_NODES, Naming, Square};
+use crate::words::{describe_entries, list_nodes};
 
 const DOOMED: &str = "It can never be committed, because no node can win an election while it has \
     this entry.";
@@ -21,7 +21,7 @@ const UNDECIDED: &str = "Kvorum can't decide whether it can still be committed, 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
     pub board: Board,
-    possibility: Possibility,
+    history: Result<Vec<Reign>, NoHistory>,
     /// The terms of the safe entries, or `None` if the board is impossible.
     safe: Option<Vec<Term>>,
 }
@@ -58,28 +58,18 @@ pub enum Fate {
 
 impl Explanation {
     pub(crate) fn new(board: Board) -> Self {
-        let Board { logs, naming, .. } = &board;
-        let mut possibility = match contradiction::find_in_shape(logs, naming) {
-            Some(contradiction) => Possibility::Impossible(contradiction),
-            None => history::find(logs, naming),
-        };
-        if let Possibility::Possible(reigns) = &mut possibility
-            && let Some(marked_leader) = board.leaders.first()
-        {
-            prefer_leader(reigns, *marked_leader);
-        }
-
-        let has_future = !matches!(possibility, Possibility::Impossible(_));
-        let safe = has_future.then(|| safety::safe_entries(logs).to_vec());
-        Self { board, possibility, safe }
+        let history = board.goal.find_history();
+        let has_future = !matches!(history, Err(NoHistory::Impossible(_)));
+        let safe = has_future.then(|| safety::safe_entries(board.logs()).to_vec());
+        Self { board, history, safe }
     }
 
     /// Whether Raft could have produced the logs, or `None` if the search couldn't decide.
     pub fn is_possible(&self) -> Option<bool> {
-        match self.possibility {
-            Possibility::Possible(_) => Some(true),
-            Possibility::Impossible(_) => Some(false),
-            Possibility::Undecided => None,
+        match self.history {
+            Ok(_) => Some(true),
+            Err(NoHistory::Impossible(_)) => Some(false),
+            Err(NoHistory::Undecided) => None,
         }
     }
 
@@ -89,57 +79,20 @@ impl Explanation {
     }
 
     pub fn contradiction(&self) -> Option<&Contradiction> {
-        let Possibility::Impossible(contradiction) = &self.possibility else { return None };
+        let Err(NoHistory::Impossible(contradiction)) = &self.history else { return None };
         Some(contradiction)
     }
 
     pub(crate) fn history(&self) -> Option<&[Reign]> {
-        let Possibility::Possible(reigns) = &self.possibility else { return None };
-        Some(reigns)
+        self.history.as_deref().ok()
     }
 
     /// Why the board is possible, impossible or undecided.
     pub fn reason(&self) -> String {
-        match &self.possibility {
-            Possibility::Possible(reigns) => describe_history(reigns, &self.board.naming),
-            Possibility::Impossible(contradiction) => {
-                contradiction.reason.clone() + &self.suggestions()
-            }
-            Possibility::Undecided => {
-                "These logs could only come from a history in which some entries were later \
-                 overwritten on every node. That can make a difference with more than five nodes, \
-                 but Kvorum doesn't search those histories."
-                    .to_string()
-            }
+        match &self.history {
+            Ok(reigns) => describe_history(reigns, self.board.naming()),
+            Err(failure) => self.board.goal.explain_failure(failure),
         }
-    }
-
-    /// Suggests what the user may have meant by an impossible board. Each sentence has a leading
-    /// space.
-    fn suggestions(&self) -> String {
-        let Board { logs, naming, .. } = &self.board;
-        let is_possible =
-            |logs: Vec<Log>| Board::from_logs(logs).explain().is_possible() == Some(true);
-
-        // A node with an empty log votes for any candidate, so no other padding could help more.
-        let padded = |nodes: usize| [logs.clone(), vec![Log::new(); nodes - logs.len()]].concat();
-        let mut text = String::new();
-        if let Some(nodes) = (logs.len() + 1..=MAX_NODES).find(|nodes| is_possible(padded(*nodes)))
-        {
-            text += &format!(
-                " This could happen in a larger cluster. If these are only {} of {nodes} nodes, \
-                 add `-` for each missing log.",
-                logs.len()
-            );
-        }
-
-        // An unlabeled `1 2 3` above the logs may have been meant as their indexes.
-        let counts_up = logs[0].len() > 2 && logs[0].windows(2).all(|pair| pair[0] + 1 == pair[1]);
-        let is_unnamed = *naming == Naming::default_for(logs.len());
-        if counts_up && is_unnamed && logs.len() > 2 && is_possible(logs[1..].to_vec()) {
-            text += " If the first row lists the indexes, start it with `index:`.";
-        }
-        text
     }
 
     /// The nodes that could win the next election, under the names that a cluster uses. A node
@@ -155,19 +108,19 @@ impl Explanation {
 
     /// Returns how an election would go with each node as the candidate.
     pub fn ballots(&self) -> Vec<Ballot> {
-        (0..self.board.logs.len()).map(|node| self.ballot(node)).collect()
+        (0..self.board.logs().len()).map(|node| self.ballot(node)).collect()
     }
 
     /// Counts the votes that `node` would get from the running nodes in the next election.
     fn ballot(&self, node: usize) -> Ballot {
-        let Board { logs, down, naming, .. } = &self.board;
+        let Goal { logs, down, naming, .. } = &self.board.goal;
         let candidate = naming.node(node).to_string();
-        if down[node] {
+        if down.contains(&node) {
             return Ballot { candidate, wins: false, votes: "because it's down".to_string() };
         }
 
         let would_vote = voters(logs, node);
-        let running = (0..logs.len()).filter(|node| !down[*node]);
+        let running = (0..logs.len()).filter(|node| !down.contains(node));
         let (granted, denied): (Vec<usize>, Vec<usize>) =
             running.partition(|voter| would_vote.contains(voter));
 
@@ -189,18 +142,18 @@ impl Explanation {
         if electable.is_empty() {
             "Nobody.".to_string()
         } else {
-            format!("{}.", self.board.naming.nodes(&electable))
+            format!("{}.", list_nodes(self.board.naming(), &electable))
         }
     }
 
     /// The rule behind the ballots.
     pub fn election_rule(&self) -> String {
-        let needed = majority(self.board.logs.len());
+        let needed = majority(self.board.logs().len());
         format!(
-            "A candidate needs {needed} {} to win. A node denies its vote if the candidate's log \
+            "A candidate needs {} to win. A node denies its vote if the candidate's log \
              ends in an earlier term than its own, or ends in the same term but is shorter \
              (§5.4.1).",
-            singular_or_plural(needed, "vote", "votes")
+            counted(needed as u64, "vote", "votes")
         )
     }
 
@@ -210,7 +163,7 @@ impl Explanation {
     }
 
     pub fn is_safe(&self, square: Square) -> bool {
-        let own = self.board.logs.get(square.node).and_then(|log| log.get(..=square.index));
+        let own = self.board.logs().get(square.node).and_then(|log| log.get(..=square.index));
         self.safe.as_ref().zip(own).is_some_and(|(safe, own)| safe.starts_with(own))
     }
 
@@ -230,10 +183,10 @@ impl Explanation {
         }
 
         // The answer is a sentence, so capitalize "entry" or "entries".
-        let which = self.board.naming.entries(0, safe.len()).replacen('e', "E", 1);
+        let which = describe_entries(self.board.naming(), 0..safe.len()).replacen('e', "E", 1);
         let reason = format!(
             "Every node that could become leader has a log that starts with {} `{}`.",
-            singular_or_plural(safe.len(), "term", "the terms"),
+            noun(safe.len() as u64, "term", "the terms"),
             format_log(safe)
         );
         (format!("{which}."), reason)
@@ -245,7 +198,7 @@ impl Explanation {
         if self.safe.is_none() {
             return Vec::new();
         }
-        let logs = &self.board.logs;
+        let logs = self.board.logs();
         let contenders = safety::contenders(logs);
 
         let mut entries = Vec::new();
@@ -266,14 +219,14 @@ impl Explanation {
 
     /// The nodes that have a copy of the entry on this square.
     fn holders(&self, square: Square) -> Vec<usize> {
-        let logs = &self.board.logs;
+        let logs = self.board.logs();
         let prefix = &logs[square.node][..=square.index];
         (0..logs.len()).filter(|node| logs[*node].starts_with(prefix)).collect()
     }
 
     /// Returns `None` if the entry is safe. `contenders` are the nodes that could ever be elected.
     fn unsafe_entry(&self, square: Square, contenders: &[usize]) -> Option<UnsafeEntry> {
-        let Board { logs, naming, .. } = &self.board;
+        let Goal { logs, naming, .. } = &self.board.goal;
         let holders = self.holders(square);
         let rival = *contenders.iter().find(|node| !holders.contains(node))?;
 
@@ -301,8 +254,8 @@ impl Explanation {
 
     /// For example, "n2 could win without it".
     fn describe_election(&self, contender: usize, preposition: &str) -> String {
-        let Board { logs, down, naming, .. } = &self.board;
-        let win = if down[contender] { "restart and win" } else { "win" };
+        let Goal { logs, down, naming, .. } = &self.board.goal;
+        let win = if down.contains(&contender) { "restart and win" } else { "win" };
         let mut text = format!("{} could {win} {preposition} it", naming.node(contender));
         if !can_win(logs, contender) {
             text += " if another leader first overwrites newer entries with older ones";
@@ -310,15 +263,9 @@ impl Explanation {
         text
     }
 
-    /// The node that is marked `leader`, if it can lead with these logs.
-    fn marked_leader(&self) -> Option<usize> {
-        let Board { logs, down, leaders, .. } = &self.board;
-        leaders.iter().copied().find(|node| !down[*node] && can_win(logs, *node))
-    }
-
     /// Says who leads at the end of the story, if a row is marked `leader`.
     pub fn leader_sentence(&self) -> Option<String> {
-        if let Some(node) = self.marked_leader() {
+        if let Some(node) = self.board.goal.marked_leader() {
             let more = if self.winning_nodes().contains(&node) {
                 ", so try setting a key and watching the logs"
             } else {
@@ -327,8 +274,8 @@ impl Explanation {
             return Some(format!("{} is the leader{more}.", default_node_name(node)));
         }
 
-        let node = *self.board.leaders.first()?;
-        let why = if self.board.down[node] {
+        let node = *self.board.goal.leaders.first()?;
+        let why = if self.board.goal.down.contains(&node) {
             "it's down"
         } else {
             "its log is too far behind to win an election"
@@ -339,14 +286,7 @@ impl Explanation {
     /// Returns the story of how the logs came about, unless they're impossible or undecided. If a
     /// node is marked `leader` and can win, it's the leader at the end.
     pub fn story(&self) -> Option<Story> {
-        let mut history = self.history()?.to_vec();
-        if let Some(leader) = self.marked_leader() {
-            let term = history.last().map_or(0, |last| last.term) + 1;
-            if history.last().is_none_or(|last| last.leader != leader) {
-                history.push(Reign { term, leader, logs: self.board.logs.clone() });
-            }
-        }
-        Some(Story::from_history(&self.board, &history))
+        Some(Story::from_history(&self.board, self.history()?))
     }
 
     /// Returns a story in which the entry on `square` is lost or committed, or `None` if that can't
@@ -359,30 +299,11 @@ impl Explanation {
     /// Returns the terms that would follow the board's history and give the entry on `square` this
     /// `ending`, or `None` if that can't happen.
     pub(crate) fn future(&self, ending: Ending, square: Square) -> Option<Vec<Reign>> {
-        let log_through_entry = self.board.logs.get(square.node)?.get(..=square.index)?;
+        let log_through_entry = self.board.logs().get(square.node)?.get(..=square.index)?;
         let last_reign = self.history()?.last()?;
         match ending {
             Ending::Lost => Future::losing(last_reign, log_through_entry),
             Ending::Committed => Future::committing(last_reign, log_through_entry),
-        }
-    }
-}
-
-/// Makes the `marked` node the last leader if it ends with the same log as that leader. Two such
-/// nodes can swap their whole histories without changing the board.
-fn prefer_leader(reigns: &mut [Reign], marked: usize) {
-    let Some(last) = reigns.last() else { return };
-    if last.logs[last.leader] != last.logs[marked] {
-        return;
-    }
-
-    let other = last.leader;
-    for reign in reigns {
-        reign.logs.swap(marked, other);
-        if reign.leader == other {
-            reign.leader = marked;
-        } else if reign.leader == marked {
-            reign.leader = other;
         }
     }
 }
@@ -397,7 +318,7 @@ fn describe_history(reigns: &[Reign], naming: &Naming) -> String {
         reigns.iter().map(|reign| format!("{} in term {}", naming.node(reign.leader), reign.term));
     let mut text = format!(
         "In one possible history, the {} {}.",
-        singular_or_plural(reigns.len(), "leader is", "leaders are"),
+        noun(reigns.len() as u64, "leader is", "leaders are"),
         and_list_without_serial_comma(leaders)
     );
 
@@ -405,7 +326,7 @@ fn describe_history(reigns: &[Reign], naming: &Naming) -> String {
         reigns.iter().filter(|reign| reign.logs[reign.leader].last() != Some(&reign.term));
     let empty_terms: Vec<String> = empty_terms.map(|reign| reign.term.to_string()).collect();
     if !empty_terms.is_empty() {
-        let which = singular_or_plural(empty_terms.len(), "term", "terms");
+        let which = noun(empty_terms.len() as u64, "term", "terms");
         text += &format!(
             " In {which} {}, the leader replicates older entries without adding any of its own.",
             and_list_without_serial_comma(&empty_terms)

@@ -21,7 +21,9 @@
 //!
 //! All of this assumes that no messages from earlier leaders are still in flight.
 
-use crate::model::{Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive};
+use kvorum_solver::model::{
+    Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive,
+};
 
 /// The nodes that could ever become the leader with their current log, newest log first. Once a
 /// node is ruled out, so is every node with an older log (see the module's documentation).

@@ -7,14 +7,22 @@ mod texts;
 
 use expect_test::expect;
 use kvorum_determinism::rng::Rng;
+use kvorum_solver::model::{Log, Reign, Term, can_win, receive};
+use kvorum_solver::{Goal, Naming};
 
-use crate::model::{Log, Reign, Term, can_win, receive};
 use crate::{Board, Ending, Explanation, FIGURES, Fate, Square};
 
 // The figures of the Raft paper.
 const FIGURE_6: &str = FIGURES[0].text;
 const FIGURE_7: &str = FIGURES[1].text;
 const FIGURE_8: &str = FIGURES[2].text;
+
+/// A board with the default names and no marks.
+fn board_of(logs: Vec<Log>) -> Board {
+    let naming = Naming::default_for(logs.len());
+    Board { goal: Goal { logs, down: Vec::new(), leaders: Vec::new(), naming } }
+}
+
 fn random_below(rng: &mut Rng, count: usize) -> usize {
     rng.range(0..=count as u64 - 1) as usize
 }
@@ -76,16 +84,16 @@ fn replay(mut logs: Vec<Log>, mut term: u8, reigns: &[Reign]) -> Vec<Log> {
 fn assert_witnesses_are_valid(explanation: &Explanation) {
     let board = &explanation.board;
     let history = explanation.history().unwrap();
-    let empty_logs = vec![Log::new(); board.logs.len()];
-    assert_eq!(replay(empty_logs, 0, history), board.logs, "{board}");
+    let empty_logs = vec![Log::new(); board.logs().len()];
+    assert_eq!(replay(empty_logs, 0, history), board.logs(), "{board}");
 
     for entry in explanation.unsafe_entries() {
         let Square { node, index } = entry.square;
-        let prefix = &board.logs[node][..=index];
+        let prefix = &board.logs()[node][..=index];
         let last_term = history.last().unwrap().term;
         let logs_after = |ending| {
             let future = explanation.future(ending, entry.square)?;
-            Some(replay(board.logs.clone(), last_term, &future))
+            Some(replay(board.logs().to_vec(), last_term, &future))
         };
 
         let logs_after_loss = logs_after(Ending::Lost).unwrap();
@@ -174,7 +182,7 @@ fn electable_nodes_and_safe_entries_match_textbook_examples() {
 fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     let explanation = explain(FIGURE_8);
     let logs_after_each_term = |reigns: &[Reign]| -> Vec<String> {
-        reigns.iter().map(|reign| Board::from_logs(reign.logs.clone()).to_string()).collect()
+        reigns.iter().map(|reign| board_of(reign.logs.clone()).to_string()).collect()
     };
 
     // After term 1, the history passes through parts (a), (b), and (c) of the figure.
@@ -209,7 +217,7 @@ fn logs_that_the_model_reaches_are_never_impossible() {
         let max_entries = 8;
         let logs = random_logs(&mut rng, nodes, terms, max_entries);
 
-        let explanation = Board::from_logs(logs).explain();
+        let explanation = board_of(logs).explain();
         match explanation.is_possible() {
             Some(true) => assert_witnesses_are_valid(&explanation),
             Some(false) => panic!("{}: {}", explanation.board, explanation.reason()),

@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 
 use test_support::sweep;
 
-use super::assert_witnesses_are_valid;
-use crate::{Board, Explanation, Fate, Square};
+use super::{assert_witnesses_are_valid, board_of};
+use crate::{Explanation, Fate, Square};
 
 /// The logs of a cluster, sorted: the order of the nodes does not count.
 type State = Vec<Vec<u8>>;
@@ -162,7 +162,7 @@ fn can_commit(state: &State, entries: &[u8], last_term: u8, max_entries: usize) 
 
 /// Checks whether each unsafe entry can still be committed in a term after `last_term`.
 fn assert_fates_match_brute_force(explanation: &Explanation, last_term: u8, max_entries: usize) {
-    let state = &explanation.board.logs;
+    let state = &explanation.board.goal.logs;
     for entry in explanation.unsafe_entries() {
         let entries = &state[entry.square.node][..=entry.square.index];
         let is_committable = can_commit(state, entries, last_term, max_entries);
@@ -198,7 +198,7 @@ fn compare_with_brute_force(nodes: usize, terms: u8, max_entries: usize) -> Boar
 
     let states = all_states(nodes, terms, max_entries);
     for state in sweep::sample(states.len().div_ceil(400), &states) {
-        let explanation = Board::from_logs(state.clone()).explain();
+        let explanation = board_of(state.clone()).explain();
         assert_eq!(explanation.is_possible(), Some(reached.contains(state)), "{state:?}");
 
         let winners: Vec<bool> = explanation.ballots().iter().map(|ballot| ballot.wins).collect();

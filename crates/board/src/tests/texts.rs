@@ -130,7 +130,7 @@ fn random_text_either_fails_to_parse_or_round_trips() {
     for _ in 0..5_000 {
         let text = random_text(&mut rng, &fragments);
         if let Ok(board) = Board::parse(&text) {
-            assert_eq!(Board::parse(&board.to_string()).unwrap().logs, board.logs, "{text:?}");
+            assert_eq!(Board::parse(&board.to_string()).unwrap().logs(), board.logs(), "{text:?}");
             assert_eq!(Board::parse(&board.to_text()), Ok(board), "{text:?}");
             parsed_count += 1;
         }
@@ -169,7 +169,7 @@ fn random_markup_either_fails_to_parse_or_round_trips() {
     for _ in 0..5_000 {
         let text = random_text(&mut rng, &fragments);
         if let Ok(board) = Board::parse(&crate::migrate(&text)) {
-            assert_eq!(Board::parse(&board.to_text()).unwrap().logs, board.logs, "{text:?}");
+            assert_eq!(Board::parse(&board.to_text()).unwrap().logs(), board.logs(), "{text:?}");
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Parses `logs`, which is shorthand for a script that starts a cluster and produces those logs.
 
-use kvorum_board::{Board, migrate};
 use winnow::prelude::ModalResult;
 
 use super::words::{Input, expected, skip_space};
@@ -33,8 +32,5 @@ pub(crate) fn problem(arguments: &str) -> Option<String> {
 /// Returns a script that produces the logs in `arguments`, or the reason that there isn't one.
 fn script_for_logs(arguments: &str) -> Result<String, String> {
     let without_comment = arguments.split('#').next().unwrap_or_default();
-    let board = Board::parse(&migrate(without_comment)).map_err(|mistake| mistake.sentence)?;
-
-    let explanation = board.explain();
-    explanation.story().map(|story| story.text).ok_or_else(|| explanation.reason())
+    kvorum_solver::script_for_logs(without_comment)
 }

@@ -11,37 +11,52 @@ pub type Log = Vec<Term>;
 
 /// A log's last term and its length. A higher rank means a more up-to-date log (paper, section
 /// 5.4.1).
-pub(crate) type Rank = (Term, usize);
+pub type Rank = (Term, usize);
+
+/// The position of an entry among the logs. Both numbers count from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Square {
+    pub node: usize,
+    pub index: usize,
+}
 
 /// One leader's term in a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Reign {
-    pub(crate) term: Term,
-    pub(crate) leader: usize,
+pub struct Reign {
+    pub term: Term,
+    pub leader: usize,
     /// Every node's log at the end of the term.
-    pub(crate) logs: Vec<Log>,
+    pub logs: Vec<Log>,
 }
 
-pub(crate) fn rank(log: &[Term]) -> Rank {
+/// Formats a log as `1 1 2`, or as `-` if it's empty.
+pub fn format_log(log: &[Term]) -> String {
+    match log {
+        [] => "-".to_string(),
+        _ => log.iter().map(Term::to_string).collect::<Vec<_>>().join(" "),
+    }
+}
+
+pub fn rank(log: &[Term]) -> Rank {
     (log.last().copied().unwrap_or(0), log.len())
 }
 
-pub(crate) const fn majority(nodes: usize) -> usize {
+pub const fn majority(nodes: usize) -> usize {
     nodes / 2 + 1
 }
 
 /// The nodes that would vote for a candidate, including itself.
-pub(crate) fn voters(logs: &[Log], candidate: usize) -> Vec<usize> {
+pub fn voters(logs: &[Log], candidate: usize) -> Vec<usize> {
     (0..logs.len()).filter(|node| rank(&logs[*node]) <= rank(&logs[candidate])).collect()
 }
 
-pub(crate) fn can_win(logs: &[Log], candidate: usize) -> bool {
+pub fn can_win(logs: &[Log], candidate: usize) -> bool {
     voters(logs, candidate).len() >= majority(logs.len())
 }
 
 /// Delivers a prefix of the leader's log to a follower. If the follower already has that prefix, it
 /// keeps any entries after it.
-pub(crate) fn receive(log: &mut Log, prefix: &[Term]) {
+pub fn receive(log: &mut Log, prefix: &[Term]) {
     if !log.starts_with(prefix) {
         *log = prefix.to_vec();
     }
@@ -53,7 +68,7 @@ pub(crate) fn entries_through_term(log: &[Term], term: Term) -> &[Term] {
 }
 
 /// The length of the prefix that two logs share.
-pub(crate) fn common_length(one: &[Term], other: &[Term]) -> usize {
+pub fn common_length(one: &[Term], other: &[Term]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 

@@ -32,17 +32,16 @@
 
 use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
-    Log, Rank, Reign, Term, branch_ends, can_win, common_length, entries_through_term, majority,
-    rank, receive,
+    Log, Rank, Reign, Square, Term, branch_ends, can_win, common_length, entries_through_term,
+    majority, rank, receive,
 };
-use crate::{MAX_NODES, Naming, Square};
+use crate::{MAX_NODES, Naming};
 
 /// The largest cluster in which lost entries can't matter.
 const MAX_COMPLETE_NODES: usize = 5;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Possibility {
-    Possible(Vec<Reign>),
+pub enum NoHistory {
     Impossible(Contradiction),
     Undecided,
 }
@@ -86,22 +85,19 @@ struct Defeat {
     denied_by: NodeSet,
 }
 
-/// Searches for a history of the logs, which must have passed [`contradiction::find_in_shape`].
-pub(crate) fn find(logs: &[Log], naming: &Naming) -> Possibility {
-    if let Some(contradiction) = contradiction::find_in_elections(logs, naming) {
-        return Possibility::Impossible(contradiction);
+pub(crate) fn find(logs: &[Log], naming: &Naming) -> Result<Vec<Reign>, NoHistory> {
+    if let Some(contradiction) = contradiction::find(logs, naming) {
+        return Err(NoHistory::Impossible(contradiction));
     }
-
-    let contradiction = match search(logs, naming, Leaders::Plain) {
-        Ok(elections) => return Possibility::Possible(build_history(logs, &elections)),
-        Err(contradiction) => contradiction,
-    };
 
     let can_lost_entries_matter = logs.len() > MAX_COMPLETE_NODES;
-    if can_lost_entries_matter && search(logs, naming, Leaders::Boosted).is_ok() {
-        return Possibility::Undecided;
+    match search(logs, naming, Leaders::Plain) {
+        Ok(elections) => Ok(build_history(logs, &elections)),
+        Err(_) if can_lost_entries_matter && search(logs, naming, Leaders::Boosted).is_ok() => {
+            Err(NoHistory::Undecided)
+        }
+        Err(contradiction) => Err(NoHistory::Impossible(contradiction)),
     }
-    Possibility::Impossible(contradiction)
 }
 
 fn nodes_in(nodes: NodeSet) -> impl Iterator<Item = usize> {

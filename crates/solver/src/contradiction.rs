@@ -1,10 +1,12 @@
 //! Finds the violations of Raft's rules that can be detected without searching for a history.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
-use crate::model::{Log, Term, branch_ends, common_length, entries_through_term, majority, rank};
-use crate::words::{format_log, singular_or_plural};
-use crate::{Naming, Square};
+use crate::Naming;
+use crate::model::{
+    Log, Square, Term, branch_ends, common_length, entries_through_term, format_log, majority, rank,
+};
 
 /// Why Raft could never produce the logs on a board.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,12 +31,13 @@ fn term_starts(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
         .filter(|(square, term)| square.index == 0 || logs[square.node][square.index - 1] != *term)
 }
 
-/// Checks that the logs form a tree in which each term's entries are one unbroken run. The other
-/// modules rely on that.
-pub(crate) fn find_in_shape(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
+/// The first three checks ensure that the logs form a tree in which each term's entries are one
+/// unbroken run. The last check and the search for a history rely on that.
+pub(crate) fn find(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     find_decreasing_term(logs, naming)
         .or_else(|| find_log_mismatch(logs, naming))
         .or_else(|| find_term_with_two_starts(logs, naming))
+        .or_else(|| find_unelectable_leader(logs, naming))
 }
 
 fn find_decreasing_term(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
@@ -94,7 +97,7 @@ fn find_term_with_two_starts(logs: &[Log], naming: &Naming) -> Option<Contradict
 
 /// Finds a leader that couldn't have won its election. Every entry on the board has been stored
 /// somewhere since its term, so each more up-to-date branch cost the leader at least one vote.
-pub(crate) fn find_in_elections(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
+fn find_unelectable_leader(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     term_starts(logs).find_map(|(first, term)| {
         // The leader's log at its election was everything before its first entry.
         let leader_rank = rank(&logs[first.node][..first.index]);
@@ -129,10 +132,9 @@ pub(crate) fn lost_election(
     let reason = format!(
         "The leader of term {term} couldn't have been elected. It had {leader_log}, and no node \
          votes for a candidate whose log is less up to date than its own. However, entries with \
-         the terms {} {why}. That leaves only {votes_left} {}, and a majority requires {} \
-         (§5.4.1).",
+         the terms {} {why}. That leaves only {}, and a majority requires {} (§5.4.1).",
         and_list_without_serial_comma(newer.iter().map(describe_log)),
-        singular_or_plural(votes_left, "vote", "votes"),
+        counted(votes_left as u64, "vote", "votes"),
         majority(logs.len())
     );
 

@@ -11,6 +11,7 @@
 //! of numbers means. The user is told about any text that's ignored, and ambiguous text is rejected
 //! (`doubts.rs`).
 
+mod characters;
 mod dotted;
 mod doubts;
 mod latex;
@@ -19,6 +20,7 @@ mod lists;
 mod row;
 mod vocabulary;
 
+pub use self::characters::plain_character;
 use self::dotted::common_first_index;
 pub(crate) use self::row::MAX_WORD_CHARS;
 use self::row::{Item, ParsedRow};
@@ -26,7 +28,8 @@ use self::vocabulary::{
     INDEXES, NODES, TERMS, TITLES, VARIABLES, counts_from, is_in, is_number, is_usual_name,
     mentions, words,
 };
-use crate::{Draft, MAX_ENTRIES, MAX_NODES, MAX_TERM, Row, Term};
+use crate::model::Term;
+use crate::{MAX_ENTRIES, MAX_NODES, MAX_TERM, Row, Table};
 
 /// Ten times the largest board, written with names and commas.
 const MAX_TEXT_BYTES: usize = 8_000;
@@ -45,8 +48,12 @@ pub(crate) enum UnclearNames {
     Accept,
 }
 
-/// Parses `text` into a draft. Returns an error message if the text as a whole can't be read.
-pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, String> {
+/// Splits `text` into squares. Returns an error message if the text as a whole can't be read.
+pub fn read_table(text: &str) -> Result<Table, String> {
+    read(text, UnclearNames::Refuse)
+}
+
+pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Table, String> {
     if text.len() > MAX_TEXT_BYTES {
         return Err(format!(
             "This text is too long. The blackboard supports up to {MAX_NODES} logs with \
@@ -56,8 +63,7 @@ pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, Str
 
     let rows: Vec<ParsedRow> = lines::split(text)?.into_iter().map(ParsedRow::parse).collect();
     let has_lines = rows.iter().any(|row| row.line.stands_alone);
-    let draft = Draft { has_lines, ..Draft::default() };
-    let mut reader = Reader { rows, draft, has_placeholders: false };
+    let mut reader = Reader { rows, has_lines, ..Reader::default() };
 
     reader.take_headings()?;
     reader.join_names_with_terms();
@@ -78,9 +84,13 @@ pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, Str
 
 type Cells = Vec<String>;
 
+#[derive(Default)]
 struct Reader {
     rows: Vec<ParsedRow>,
-    draft: Draft,
+    has_lines: bool,
+    skipped: Vec<String>,
+    /// The first index, if the text says what it is.
+    first_index: Option<usize>,
     /// Whether each log began with an entry of term 0, which fixes the indexes.
     has_placeholders: bool,
 }
@@ -93,7 +103,7 @@ impl Reader {
             short.push('…');
         }
 
-        let skipped = &mut self.draft.skipped;
+        let skipped = &mut self.skipped;
         if skipped.len() < MAX_SKIPPED && !words(text).is_empty() && !skipped.contains(&short) {
             skipped.push(short);
         }
@@ -136,13 +146,13 @@ impl Reader {
 
     /// Records the first index if a heading's `numbers` count up, and skips the heading otherwise.
     fn take_indexes(&mut self, text: &str, numbers: &[&str]) -> Result<(), &'static str> {
-        match (counts_from(numbers), self.draft.first_index) {
+        match (counts_from(numbers), self.first_index) {
             (Some(first), Some(known)) if first != known => {
                 return Err(
                     "These logs start at different indexes. Start them all at the same index.",
                 );
             }
-            (Some(first), _) => self.draft.first_index = Some(first),
+            (Some(first), _) => self.first_index = Some(first),
             (None, _) => self.skip(text),
         }
         Ok(())
@@ -239,10 +249,10 @@ impl Reader {
         let is_header = position == 0;
         let is_footer = position + 1 == self.rows.len() && is_longest;
         if (is_header || is_footer)
-            && self.draft.first_index.is_none()
+            && self.first_index.is_none()
             && let Some(first) = counts_from(&numbers)
         {
-            self.draft.first_index = Some(first);
+            self.first_index = Some(first);
             let heading = self.rows.remove(position);
             self.skip(&heading.label);
         }
@@ -287,7 +297,7 @@ impl Reader {
             row.items = items;
         }
         self.has_placeholders = true;
-        self.draft.first_index = self.draft.first_index.map(|first| first + 1);
+        self.first_index = self.first_index.map(|first| first + 1);
         self.skip("term 0 at the start of each log");
     }
 
@@ -325,7 +335,7 @@ impl Reader {
 
         let (first_index, logs) = self.terms_of_pairs().ok_or(UNCLEAR_LISTS)?;
         if !self.has_placeholders {
-            self.draft.first_index = Some(first_index);
+            self.first_index = Some(first_index);
         }
         for (row, log) in self.rows.iter_mut().zip(logs) {
             row.items = vec![Item::List(log)];
@@ -369,12 +379,12 @@ impl Reader {
     /// Replaces entries such as `2.1` with their terms.
     fn resolve_dotted_entries(&mut self) -> Result<(), &'static str> {
         let logs: Vec<_> = self.rows.iter().map(ParsedRow::cells).collect();
-        let Some(reading) = dotted::read(&logs, self.draft.first_index).transpose()? else {
+        let Some(reading) = dotted::read(&logs, self.first_index).transpose()? else {
             return Ok(());
         };
 
         if reading.first_index != 1 {
-            self.draft.first_index = Some(reading.first_index);
+            self.first_index = Some(reading.first_index);
         }
         for (row, terms) in self.rows.iter_mut().zip(reading.logs) {
             row.items = vec![Item::List(terms)];
@@ -382,8 +392,9 @@ impl Reader {
         Ok(())
     }
 
-    /// Moves the rows into the draft, without their notes and trailing gaps.
-    fn finish(mut self) -> Draft {
+    /// Returns the rows without their notes and trailing gaps.
+    fn finish(mut self) -> Table {
+        let mut rows = Vec::new();
         for row in std::mem::take(&mut self.rows) {
             for note in &row.notes {
                 self.skip(note);
@@ -392,9 +403,10 @@ impl Reader {
             while cells.pop_if(|cell| cell.is_empty()).is_some() {}
             let is_down = row.is_down();
             let is_leader = row.is_leader();
-            self.draft.rows.push(Row { label: row.label, is_down, is_leader, cells });
+            rows.push(Row { label: row.label, is_down, is_leader, cells });
         }
-        self.draft
+        let first_index = self.first_index.unwrap_or(1);
+        Table { rows, skipped: self.skipped, first_index, has_lines: self.has_lines }
     }
 }
 

@@ -1,8 +1,7 @@
 //! Splits pasted text into rows, and removes the markup that came with it.
 
 use super::vocabulary::{TITLES, counts_from, is_in, is_number, is_usual_name, term_digits, words};
-use super::{doubts, latex, lists};
-use crate::plain_character;
+use super::{doubts, latex, lists, plain_character};
 
 /// Notation from Markdown, LaTeX, and slides, with its replacement. These are applied in order.
 const MARKUP: [(&str, &str); 8] = [
