@@ -111,7 +111,7 @@ pub use crate::help_search::{CourseSearch, Passage, SearchResults};
 pub use crate::homework::effort::Effort;
 pub use crate::homework::names;
 pub use crate::homework::practice::{
-    AssignedSet, PASSING_PERCENT, PracticeSubmission, pass_mark_message,
+    AssignedSet, PASSING_PERCENT, PracticeSubmission, Score, pass_mark_message,
 };
 pub use crate::homework::record::sign_in::{SignIn, SignInQuestion};
 pub use crate::homework::record::store::{RecordId, RecordStorage, Records, StorageProblem};

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::gradebook::Gradebook;
 use crate::student::Student;
+use crate::submissions::score::ExactPoints;
 
 impl Gradebook {
     /// Writes the gradebook as CSV, leaving out the optional columns that no student needs.
@@ -84,10 +85,11 @@ impl Gradebook {
         let mut scores = json!({});
         for (task, score) in self.tasks.iter().zip(&student.scores) {
             let Some(score) = score else { continue };
+            let points = ExactPoints::earned_by(*score, self.point_values.of(&task.id));
             scores[&task.id] = json!({
                 "correct": score.correct,
                 "problems": score.problems,
-                "points": score.share_of(self.point_values.of(&task.id)).rounded().to_json(),
+                "points": points.rounded().to_json(),
             });
         }
         scores

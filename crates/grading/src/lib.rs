@@ -42,7 +42,7 @@ pub use crate::submissions::grader::SubmissionGrader;
 pub use crate::submissions::identity::Identity;
 pub use crate::submissions::pending::PendingGrade;
 pub use crate::submissions::practice::{CheckedAnswer, PracticeResult};
-pub use crate::submissions::score::{InvalidPoints, PointValues, Points, Score};
+pub use crate::submissions::score::{InvalidPoints, PointValues, Points};
 pub use crate::submissions::skipped::SkipReason;
 pub use crate::submissions::{NoAnswer, Submission, Submissions};
 pub use crate::tasks::{Task, assigned_tasks, task_title};

@@ -5,12 +5,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use kvorum_course::Score;
+
 use crate::remarks::{Remark, remarks};
 use crate::submissions::account::Account;
 use crate::submissions::graded::GradedSubmission;
 use crate::submissions::identity::Identity;
 use crate::submissions::roster::RosterEntry;
-use crate::submissions::score::{ExactPoints, PointValues, Points, Score};
+use crate::submissions::score::{ExactPoints, PointValues, Points};
 use crate::tasks::Task;
 
 /// A student's results. Only their best submission for each task counts toward the totals.

@@ -1,7 +1,7 @@
 //! The results at the end of a set.
 
+use kvorum_course::Score;
 use kvorum_determinism::text::counts::counted;
-use kvorum_grading::Score;
 use kvorum_practice::{Kind, Link, ProblemSet, Progress};
 use yew::{Html, html};
 

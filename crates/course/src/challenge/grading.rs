@@ -227,8 +227,7 @@ impl Grader {
 /// Grades one finished run of a challenge, a batch of events at a time.
 ///
 /// Unlike the [`Grader`] that it wraps, it rejects a run that skips the setup or uses a forbidden
-/// action. It knows nothing about students or assignments, which are handled by
-/// [`SubmissionGrader`](crate::SubmissionGrader) and [`PendingGrade`](crate::PendingGrade).
+/// action. It knows nothing about students or assignments, which are left to the `grading` crate.
 #[derive(Clone, Debug)]
 pub struct Grading {
     grader: Grader,

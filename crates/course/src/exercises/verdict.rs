@@ -39,8 +39,7 @@ const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
 ///
 /// A challenge is graded by replaying the student's own run (see [`Grading`](crate::Grading)). An
 /// exercise has no such run, so this type generates trials and returns a [`Verdict`]. It knows
-/// nothing about students or points, which are left to
-/// [`SubmissionGrader`](crate::SubmissionGrader).
+/// nothing about students or points, which are left to the `grading` crate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExerciseProgram {
     pub exercise: &'static Exercise,

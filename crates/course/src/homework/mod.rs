@@ -485,7 +485,7 @@ impl SubmittedWork {
     /// Replays and grades the whole run in one call, whereas [`Self::grading`] works incrementally.
     ///
     /// Both look only at this one run of a challenge. To grade any kind of task, and to compare a
-    /// submission with the rest of the class, use [`SubmissionGrader`](crate::SubmissionGrader).
+    /// submission with the rest of the class, use the `grading` crate.
     pub fn grade(&self, challenge: &Rc<Challenge>) -> Result<Grade, BadHomework> {
         let grade = self.grading(challenge)?.finish().map_err(BadHomework::Ungradable)?;
         self.confirm(grade)

@@ -4,6 +4,8 @@
 //! that belongs to their name. A submission holds the student's responses but no score, because the
 //! grader generates the problems again and checks them itself.
 
+use std::fmt;
+
 use kvorum_determinism::digest::Digest;
 use kvorum_practice::{Error, Kinds, ProblemSet, Response};
 use serde::Deserialize;
@@ -21,6 +23,34 @@ pub const PASSING_PERCENT: u32 = 75;
 pub fn pass_mark_message(problems: u32) -> String {
     let needed = (problems * PASSING_PERCENT).div_ceil(100);
     format!("To pass, you need at least {PASSING_PERCENT}% correct ({needed} of {problems}).")
+}
+
+/// How many problems of a practice set were answered correctly.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Score {
+    pub correct: u32,
+    pub problems: u32,
+}
+
+impl Score {
+    pub fn has_passed(self) -> bool {
+        u64::from(self.correct) * 100 >= u64::from(self.problems * PASSING_PERCENT)
+    }
+
+    /// Tells a student whether their attempt passes.
+    pub fn verdict(self) -> String {
+        if self.has_passed() {
+            "This attempt passes.".to_string()
+        } else {
+            format!("This attempt doesn't pass. {}", pass_mark_message(self.problems))
+        }
+    }
+}
+
+impl fmt::Display for Score {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {} correct", self.correct, self.problems)
+    }
 }
 
 /// Short seeds keep a set's ID readable in the gradebook's exports.
@@ -81,8 +111,8 @@ impl AssignedSet {
     }
 }
 
-/// A student's responses to their variant of an assigned set. It has no score, which only grading
-/// adds, in a [`PracticeResult`](crate::PracticeResult).
+/// A student's responses to their variant of an assigned set. It has no [`Score`], which only
+/// grading adds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PracticeSubmission {
     pub set: AssignedSet,

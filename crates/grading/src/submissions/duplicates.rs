@@ -1,7 +1,7 @@
 //! Remembers who handed in each piece of work first, so that a copy can point to its original.
 //!
 //! Identical work proves nothing by itself, because the best solution is the same for everyone. The
-//! grader marks a run only if it was timed by hand (see `challenge/timing_fingerprint.rs`), a
+//! grader marks a run only if it was timed by hand (see `Grading::has_distinctive_timing`), a
 //! program only if it's distinctive, and a link if it's another student's. Responses to a practice
 //! set are never compared, so a set is marked only if it uses another student's variant.
 

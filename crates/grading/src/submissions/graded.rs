@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use kvorum_course::{AssignedSet, BadHomework};
+use kvorum_course::{AssignedSet, BadHomework, Score};
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::Bookmark;
 
 use crate::submissions::NoAnswer;
 use crate::submissions::account::Account;
 use crate::submissions::practice::{Authorship, PracticeResult};
-use crate::submissions::score::{ExactPoints, PointValues, Points, Score};
+use crate::submissions::score::{ExactPoints, PointValues, Points};
 use crate::submissions::sender::Sender;
 
 /// One student's submission for one task, along with its result.
@@ -275,7 +275,7 @@ impl GradedSubmission {
     pub(crate) fn exact_points(&self, values: &PointValues) -> ExactPoints {
         let full_credit = values.of(&self.task);
         match self.score() {
-            Some(score) => score.share_of(full_credit),
+            Some(score) => ExactPoints::earned_by(score, full_credit),
             None if self.passed() => full_credit.into(),
             None => ExactPoints::default(),
         }

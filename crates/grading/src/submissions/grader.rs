@@ -25,8 +25,8 @@ use crate::submissions::{NoAnswer, Submission, Submissions};
 /// Grades a whole class, and so handles what involves more than one submission: the assigned tasks,
 /// who handed in what, copied work, and the verdicts for programs.
 ///
-/// Unlike [`Grading`](crate::Grading), it doesn't replay runs itself. Instead, [`Self::begin`]
-/// returns a [`PendingGrade`] for each submission.
+/// Unlike [`Grading`](kvorum_course::Grading), it doesn't replay runs itself. Instead,
+/// [`Self::begin`] returns a [`PendingGrade`] for each submission.
 #[derive(Clone, Debug, Default)]
 pub struct SubmissionGrader {
     /// A submission for one of these challenges must have been made for exactly this text.

@@ -2,13 +2,12 @@
 
 use std::cmp::Reverse;
 
-use kvorum_course::{BadHomework, PracticeSubmission};
+use kvorum_course::{BadHomework, PracticeSubmission, Score};
 use kvorum_practice::{
     Error, Kind, MAX_HOMEWORK_COUNT, Misconception, Outcome, Problem, ProblemId, Response,
 };
 
 use crate::submissions::graded::{Failure, TaskResult, Ungraded};
-use crate::submissions::score::Score;
 
 /// Generating a problem takes about as long as replaying this many events of a challenge.
 const EVENTS_PER_PROBLEM: u32 = 100;

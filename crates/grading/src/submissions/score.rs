@@ -1,46 +1,12 @@
-//! Practice scores and the points that tasks are worth.
+//! The points that tasks are worth, and the share of them that a practice score earns.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::iter::Sum;
 use std::str::FromStr;
 
-use kvorum_course::{PASSING_PERCENT, pass_mark_message};
+use kvorum_course::Score;
 use serde_json::{Value, json};
-
-/// How many problems of a practice set were answered correctly.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Score {
-    pub correct: u32,
-    pub problems: u32,
-}
-
-impl Score {
-    pub fn has_passed(self) -> bool {
-        u64::from(self.correct) * 100 >= u64::from(self.problems * PASSING_PERCENT)
-    }
-
-    /// Tells a student whether their attempt passes.
-    pub fn verdict(self) -> String {
-        if self.has_passed() {
-            "This attempt passes.".to_string()
-        } else {
-            format!("This attempt doesn't pass. {}", pass_mark_message(self.problems))
-        }
-    }
-
-    /// Returns the partial credit for this score.
-    pub(crate) fn share_of(self, full_credit: Points) -> ExactPoints {
-        let per_problem = ExactPoints::from(full_credit).0 / u128::from(self.problems);
-        ExactPoints(per_problem * u128::from(self.correct))
-    }
-}
-
-impl fmt::Display for Score {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {} correct", self.correct, self.problems)
-    }
-}
 
 /// Points before they're rounded. A grade is added up and scaled in this form, and rounded once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,6 +16,12 @@ impl ExactPoints {
     /// The number of units in a hundredth. It's the least common multiple of 1 to 50, so that one
     /// problem's share of any assigned set is a whole number of units.
     const UNITS: u128 = 3_099_044_504_245_996_706_400;
+
+    /// Returns the partial credit for a score.
+    pub(crate) fn earned_by(score: Score, full_credit: Points) -> Self {
+        let per_problem = Self::from(full_credit).0 / u128::from(score.problems);
+        Self(per_problem * u128::from(score.correct))
+    }
 
     pub(crate) fn rounded(self) -> Points {
         Self::round(self.0, Self::UNITS)
@@ -167,7 +139,7 @@ mod tests {
     #[test]
     fn the_shares_of_a_set_of_any_size_add_up_exactly() {
         for problems in 1..=MAX_HOMEWORK_COUNT {
-            let share = Score { correct: 1, problems }.share_of(Points(1));
+            let share = ExactPoints::earned_by(Score { correct: 1, problems }, Points(1));
 
             assert_eq!((0..problems).map(|_| share).sum::<ExactPoints>(), Points(1).into());
         }

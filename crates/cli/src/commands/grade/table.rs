@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_course::TRIALS_PER_EXERCISE;
+use kvorum_course::{Score, TRIALS_PER_EXERCISE};
 use kvorum_determinism::text::counts::counted;
-use kvorum_grading::{Gradebook, GradedSubmission, ListedSubmission, Score, Student, TaskResult};
+use kvorum_grading::{Gradebook, GradedSubmission, ListedSubmission, Student, TaskResult};
 use kvorum_playground::formats::csv_table::optional_cell;
 use kvorum_render::format::columns::{columns, truncate_to_columns};
 

@@ -8,8 +8,8 @@ mod sheets;
 use std::rc::Rc;
 
 use kvorum_course::{
-    ANSWER_MARK, AssignedSet, Assignment, CHALLENGES, Challenge, Part, PracticeSubmission, Slug,
-    Solutions, SubmittedWork,
+    ANSWER_MARK, AssignedSet, Assignment, CHALLENGES, Challenge, Part, PracticeSubmission, Score,
+    Slug, Solutions, SubmittedWork,
 };
 use kvorum_playground::formats::csv_table::CsvStyle;
 use kvorum_playground::formats::packed::unpack;
@@ -18,8 +18,8 @@ use serde_json::json;
 
 use super::submissions::{class_from_text, grade, solution_link};
 use crate::{
-    Gradebook, GradedSubmission, PointValues, Score, SubmissionGrader, Submissions,
-    gradescope_results, submissions_as_csv, submissions_as_json,
+    Gradebook, GradedSubmission, PointValues, SubmissionGrader, Submissions, gradescope_results,
+    submissions_as_csv, submissions_as_json,
 };
 
 /// Eight problems about terms and messages, whose responses are easy to make wrong.

@@ -1,7 +1,6 @@
 //! Picks out the work in a student's record that gets handed in.
 
-use kvorum_course::{AssignedSet, PracticeSubmission, Record, SubmittedWork};
-use kvorum_grading::Score;
+use kvorum_course::{AssignedSet, PracticeSubmission, Record, Score, SubmittedWork};
 
 /// Grades the student's attempts at a practice set, and returns them oldest first.
 pub(crate) fn graded_attempts(record: &Record, set: &AssignedSet) -> Vec<SetAttempt> {
