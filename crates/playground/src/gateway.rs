@@ -1,8 +1,7 @@
 //! Executes requests to the HTTP API on a simulated cluster. It's used by whichever side is running
 //! that cluster: the server or a browser tab.
 //!
-//! The API itself is defined in `crates/script/src/http`, which parses each [`Route`] and builds
-//! its response.
+//! The API itself is defined in `crates/api`, which parses each [`Route`] and builds its response.
 
 mod capacity;
 mod forecast;
@@ -11,14 +10,15 @@ mod revisions;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
+use kvorum_api::{
+    ApiResponse, ClusterStatus, LiveRequest, NodeStatus, ResponseBody, Route, WatchTarget,
+    served_store,
+};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Outcome, Revision, Store};
 use kvorum_raft::{Change, NodeId};
-use kvorum_script::{
-    ClusterStatus, CurlAnswer, NodeStatus, Route, WatchTarget, http_answer, served_store,
-};
 use kvorum_sim::cluster::{Action, ActionError, Answer, CLIENT_TIMEOUT, Operation, Timing};
 
 use crate::view::{NodeView, Status};
@@ -34,115 +34,60 @@ pub use revisions::{enable_revisions, has_real_lifetimes, unsupported_by_program
 const MIN_SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_CLOCK_ERROR: Duration = Duration::from_secs(5);
 
-/// Tracks the requests in progress, and builds their responses.
-#[derive(Debug, Default)]
-pub struct Gateway {
-    /// The requests that the cluster is working on, by ticket.
-    pending: BTreeMap<u64, Submission>,
+/// The requests in progress, each with a number, its *ticket*, that comes back with its result.
+///
+/// `C` is whatever the owner needs in order to deliver a response.
+pub struct Gateway<C> {
+    /// Oldest first, which is roughly the order in which they finish.
+    pending: VecDeque<(u64, Call<C>)>,
+    last_ticket: u64,
 }
 
-/// An operation, and how to send it to the cluster.
-#[derive(Clone, Debug)]
-struct Submission {
-    operation: Operation,
-    via: Option<NodeId>,
-    client: Option<ClientId>,
+/// A request, and who is waiting for its response.
+pub struct Call<C> {
+    pub request: LiveRequest,
+    pub caller: C,
 }
 
 /// How a request ended.
 #[derive(Debug)]
 pub enum Completion {
-    Answered(CurlAnswer),
+    Answered(ApiResponse),
     /// The write wasn't executed, because its simulated client's session had expired, as it does
     /// during a long outage. That client has now opened a new one, so send the write again.
     MustResend,
 }
 
-impl Gateway {
-    /// Executes a request as `client`, or as any free client if that's `None`. Returns the response
-    /// if it's available immediately. Otherwise, [`Self::take_responses`] returns it later.
-    pub fn start_request(
-        &mut self,
-        ticket: u64,
-        route: &Route,
-        client: Option<ClientId>,
-        playground: &mut Playground,
-    ) -> Option<CurlAnswer> {
-        if route.needs_revisions() && playground.has_programs() {
-            return Some(unsupported_by_programs());
-        }
-        if route.reports_revisions() {
-            enable_revisions(playground);
-        }
-
-        let (operation, via) = match route {
-            Route::Cluster => return Some(cluster_status(playground)),
-            Route::Health => {
-                return Some(match playground.check_health() {
-                    Ok(()) => CurlAnswer::healthy(None),
-                    Err(unhealthy) => unhealthy,
-                });
-            }
-            Route::Repair => return Some(repair::repair(playground)),
-            // Only a store's server does this, because it takes the real time.
-            Route::SkipRevisions => return Some(CurlAnswer::cannot_skip_revisions()),
-            // A listing of a past state would silently omit the later writes.
-            Route::List(_) if playground.is_past() => {
-                return Some(CurlAnswer::unavailable(Problem::ShowsPast.to_string()));
-            }
-            Route::List(listing) => return Some(playground.list(listing)),
-            // Only the server can wait in real time, so this is a watch whose wait is over.
-            Route::Watch(watch) => return Some(current_state(&watch.target, playground)),
-            Route::Request(_, Some(node)) if playground.cluster().machine(*node).is_none() => {
-                return Some(CurlAnswer::unknown_via(*node));
-            }
-            Route::Request(watch @ Operation::Watch { key, .. }, via) => {
-                let state = current_state(&WatchTarget::Key(key.clone()), playground);
-                let result = start_simulated_watch(watch, *via, client, playground);
-                return Some(result.err().unwrap_or(state));
-            }
-            Route::Request(operation, via) => (operation.clone(), *via),
-            Route::AddNode => (Operation::Change(Change::Add(playground.next_node())), None),
-        };
-        self.submit(ticket, Submission { operation, via, client }, playground).err()
+impl<C> Default for Gateway<C> {
+    fn default() -> Self {
+        Self { pending: VecDeque::new(), last_ticket: 0 }
     }
+}
 
-    /// Has a simulated client send an operation, and tracks it. If the operation is rejected, the
-    /// error is the response.
-    fn submit(
+impl<C> Gateway<C> {
+    /// Executes a request. Returns the response if it's available immediately. Otherwise,
+    /// [`Self::take_responses`] returns it later.
+    pub fn start(
         &mut self,
-        ticket: u64,
-        submission: Submission,
+        mut call: Call<C>,
         playground: &mut Playground,
-    ) -> Result<(), CurlAnswer> {
-        check_capacity(playground.cluster(), &submission.operation)?;
-        revisions::check_renewal(playground.cluster(), &submission.operation)?;
-        if let Operation::Change(Change::Remove(node)) = submission.operation {
-            forecast::check_removal(playground.cluster(), node)?;
+    ) -> Option<(Call<C>, ApiResponse)> {
+        if let Some(response) = execute(Ticket(self.last_ticket + 1), &mut call.request, playground)
+        {
+            return Some((call, response));
         }
-
-        let Submission { operation, via, client } = submission.clone();
-        playground
-            .apply(Input::Outside { ticket: Ticket(ticket), operation, via, client })
-            .map_err(|problem| to_rejection(&problem, &submission.operation, playground))?;
-
-        self.pending.insert(ticket, submission);
-        Ok(())
+        self.track(call);
+        None
     }
 
     /// Collects the responses that are ready. A write whose session had expired is sent again, so
     /// it stays pending.
-    pub fn take_responses(&mut self, playground: &mut Playground) -> Vec<(u64, CurlAnswer)> {
+    pub fn take_responses(&mut self, playground: &mut Playground) -> Vec<(Call<C>, ApiResponse)> {
         let mut responses = Vec::new();
-        for (Ticket(ticket), answer) in playground.take_outside_answers() {
-            let Some(submission) = self.pending.remove(&ticket) else { continue };
-            match complete(&submission.operation, answer, playground) {
-                Completion::Answered(response) => responses.push((ticket, response)),
-                Completion::MustResend => {
-                    if let Err(rejection) = self.submit(ticket, submission, playground) {
-                        responses.push((ticket, rejection));
-                    }
-                }
+        for (call, completion) in self.take_completions(playground) {
+            match completion {
+                Completion::Answered(response) => responses.push((call, response)),
+                Completion::MustResend => responses.extend(self.start(call, playground)),
             }
         }
         responses
@@ -150,17 +95,109 @@ impl Gateway {
 
     /// Like [`Self::take_responses`], but leaves resending to a caller that has to prepare the
     /// cluster for each request.
-    pub fn take_completions(&mut self, playground: &mut Playground) -> Vec<(u64, Completion)> {
+    pub fn take_completions(&mut self, playground: &mut Playground) -> Vec<(Call<C>, Completion)> {
         let mut completions = Vec::new();
-        for (Ticket(ticket), answer) in playground.take_outside_answers() {
-            let Some(submission) = self.pending.remove(&ticket) else { continue };
-            completions.push((ticket, complete(&submission.operation, answer, playground)));
+        for (Ticket(finished), answer) in playground.take_outside_answers() {
+            if let Some(call) = self.take(|ticket, _| ticket == finished)
+                && let Route::Request(operation, _) = &call.request.route
+            {
+                let completion = complete(operation, answer, playground);
+                completions.push((call, completion));
+            }
         }
         completions
     }
+
+    /// Adds a request without executing it, as when it's forwarded to a tab. Returns its ticket.
+    pub fn track(&mut self, call: Call<C>) -> u64 {
+        self.last_ticket += 1;
+        self.pending.push_back((self.last_ticket, call));
+        self.last_ticket
+    }
+
+    /// Removes the oldest request whose ticket and caller satisfy `is_wanted`.
+    pub fn take(&mut self, is_wanted: impl Fn(u64, &C) -> bool) -> Option<Call<C>> {
+        let position =
+            self.pending.iter().position(|(ticket, call)| is_wanted(*ticket, &call.caller))?;
+        self.pending.remove(position).map(|(_, call)| call)
+    }
+
+    /// Forgets the requests whose callers satisfy `is_gone`. They may still take effect.
+    pub fn forget(&mut self, is_gone: impl Fn(&C) -> bool) {
+        self.pending.retain(|(_, call)| !is_gone(&call.caller));
+    }
+
+    pub fn pending(&self) -> impl ExactSizeIterator<Item = &Call<C>> {
+        self.pending.iter().map(|(_, call)| call)
+    }
 }
 
-fn current_state(target: &WatchTarget, playground: &Playground) -> CurlAnswer {
+/// Returns the response to a request, or `None` if the cluster is now working on it.
+fn execute(
+    ticket: Ticket,
+    request: &mut LiveRequest,
+    playground: &mut Playground,
+) -> Option<ApiResponse> {
+    let LiveRequest { ref route, client, .. } = *request;
+    if route.needs_revisions() && playground.has_programs() {
+        return Some(unsupported_by_programs());
+    }
+    if route.reports_revisions() {
+        enable_revisions(playground);
+    }
+
+    Some(match route {
+        Route::Cluster => cluster_status(playground),
+        Route::Health => playground.check_health().err().unwrap_or(ApiResponse::healthy(None)),
+        Route::Repair => repair::repair(playground),
+        // Only a store's server does this, because it takes the real time.
+        Route::SkipRevisions => ApiResponse::cannot_skip_revisions(),
+        // A listing of a past state would silently omit the later writes.
+        Route::List(_) if playground.is_past() => {
+            ApiResponse::unavailable(Problem::ShowsPast.to_string())
+        }
+        Route::List(listing) => playground.list(listing),
+        // Only the server can wait in real time, so this is a watch whose wait is over.
+        Route::Watch(watch) => current_state(&watch.target, playground),
+        Route::Request(_, Some(node)) if playground.cluster().machine(*node).is_none() => {
+            ApiResponse::unknown_via(*node)
+        }
+        Route::Request(watch @ Operation::Watch { key, .. }, via) => {
+            let state = current_state(&WatchTarget::Key(key.clone()), playground);
+            start_simulated_watch(watch, *via, client, playground).err().unwrap_or(state)
+        }
+        Route::Request(operation, via) => {
+            return submit(ticket, operation, *via, client, playground).err();
+        }
+        Route::AddNode => {
+            // Keep the chosen node in the request, because the response has to name it.
+            let addition = Operation::Change(Change::Add(playground.next_node()));
+            request.route = Route::Request(addition, None);
+            return execute(ticket, request, playground);
+        }
+    })
+}
+
+/// Has a simulated client send an operation. If it's rejected, the error is the response.
+fn submit(
+    ticket: Ticket,
+    operation: &Operation,
+    via: Option<NodeId>,
+    client: Option<ClientId>,
+    playground: &mut Playground,
+) -> Result<(), ApiResponse> {
+    check_capacity(playground.cluster(), operation)?;
+    revisions::check_renewal(playground.cluster(), operation)?;
+    if let Operation::Change(Change::Remove(node)) = operation {
+        forecast::check_removal(playground.cluster(), *node)?;
+    }
+
+    playground
+        .apply(Input::Outside { ticket, operation: operation.clone(), via, client })
+        .map_err(|problem| to_rejection(&problem, operation, playground))
+}
+
+fn current_state(target: &WatchTarget, playground: &Playground) -> ApiResponse {
     match served_store(playground.cluster()) {
         Some((_, store)) => target.state_in(store),
         None => target.state_in(&Store::new()),
@@ -174,7 +211,7 @@ fn start_simulated_watch(
     via: Option<NodeId>,
     client: Option<ClientId>,
     playground: &mut Playground,
-) -> Result<(), CurlAnswer> {
+) -> Result<(), ApiResponse> {
     let client = client.unwrap_or(ClientId::YOU);
     let input = Input::Act(Action::Request { client, operation: watch.clone(), via });
     playground
@@ -192,7 +229,7 @@ fn complete(
     let reason = match answer {
         Some((answer, _)) if must_resend(&answer, playground) => return Completion::MustResend,
         Some((answer, revision)) if answer.has_come() => {
-            return Completion::Answered(http_answer(operation, &answer, revision));
+            return Completion::Answered(ApiResponse::of(operation, &answer, revision));
         }
         Some((Answer::Unread, _)) => format!(
             "no response within {CLIENT_TIMEOUT} of simulated time; check /cluster to see \
@@ -206,7 +243,7 @@ fn complete(
              this request is no longer part of the run"
             .to_string(),
     };
-    Completion::Answered(CurlAnswer::unavailable(reason))
+    Completion::Answered(ApiResponse::unavailable(reason))
 }
 
 /// Whether a write was rejected for an expired session, and certainly wasn't executed before that.
@@ -240,11 +277,11 @@ fn can_session_expire_during_request(playground: &Playground) -> bool {
 }
 
 /// Builds the response to a request that the playground rejected, with advice if there is any.
-fn to_rejection(problem: &Problem, operation: &Operation, playground: &Playground) -> CurlAnswer {
+fn to_rejection(problem: &Problem, operation: &Operation, playground: &Playground) -> ApiResponse {
     let is_membership_change = matches!(operation, Operation::Change(_));
     let (status, advice) = match problem {
         Problem::Refused(ActionError::Unknown(node)) if is_membership_change => {
-            return CurlAnswer::unknown_member(*node);
+            return ApiResponse::unknown_member(*node);
         }
         Problem::Refused(ActionError::Last(_)) => (409, ": add another node first"),
         Problem::Refused(_) | Problem::NotPermitted(_) if is_membership_change => (409, ""),
@@ -253,19 +290,24 @@ fn to_rejection(problem: &Problem, operation: &Operation, playground: &Playgroun
         }
         _ => (503, ""),
     };
-    CurlAnswer::new(status, format!("{problem}{advice}"))
+    ApiResponse::error(status, format!("{problem}{advice}"))
 }
 
-fn cluster_status(playground: &Playground) -> CurlAnswer {
+fn cluster_status(playground: &Playground) -> ApiResponse {
     let view = playground.view();
-    CurlAnswer::cluster(&ClusterStatus {
+    let status = ClusterStatus {
         leader: view.summary.leader.map(|leader| leader.to_string()),
-        nodes: view.nodes.iter().map(|node| node_status(node)).collect(),
-        broken: playground.ever_broken().into_iter().map(|property| property.name()).collect(),
-    })
+        nodes: view.nodes.iter().map(node_status).collect(),
+        broken: playground
+            .ever_broken()
+            .into_iter()
+            .map(|property| property.name().into())
+            .collect(),
+    };
+    ResponseBody::Cluster(Box::new(status)).into()
 }
 
-fn node_status(node: &NodeView) -> NodeStatus<'static> {
+fn node_status(node: &NodeView) -> NodeStatus {
     let state = match (node.status, node.role) {
         (Status::Running, Some(role)) => format!("{role:?}").to_lowercase(),
         (status, _) => format!("{status:?}").to_lowercase(),

@@ -6,8 +6,8 @@
 
 use std::collections::VecDeque;
 
-use kvorum_raft::store::ClientId;
-use kvorum_script::{KeyHold, RealClient, RequestState};
+use kvorum_api::{KeyHold, RealClient, RequestState};
+use kvorum_raft::store::{ClientId, Revision};
 
 use crate::history::run::ShownRun;
 use crate::history::{RealClients, index_of_revision};
@@ -146,12 +146,8 @@ pub fn add_cards(clients: &[RealClient], view: &mut View) {
 }
 
 fn card_of(client: &RealClient) -> ClientView {
-    let (state, tone) = match &client.request_state {
-        RequestState::Waiting => ("waiting", Tone::Waiting),
-        RequestState::Succeeded(text) => (text.as_str(), Tone::Success),
-        RequestState::Failed(text) => (text.as_str(), Tone::Failure),
-    };
-    let activity = ActivityView { request: client.request.clone(), state: state.into(), tone };
+    let (state, tone) = state_label(client.request_state);
+    let activity = ActivityView { request: client.request.clone(), state, tone };
 
     let holds = client.holds.iter().filter(|hold| !hold.is_lost);
     let to_held_key =
@@ -166,6 +162,25 @@ fn card_of(client: &RealClient) -> ClientView {
     }
 }
 
+fn state_label(state: RequestState) -> (String, Tone) {
+    let found = |revision| match revision {
+        Revision::MISSING => "not found".to_string(),
+        _ => format!("it's {}", revision_label(revision)),
+    };
+    match state {
+        RequestState::Waiting => ("waiting".into(), Tone::Waiting),
+        RequestState::Saved => ("saved".into(), Tone::Success),
+        RequestState::Renewed => ("renewed".into(), Tone::Success),
+        RequestState::Deleted => ("deleted".into(), Tone::Success),
+        RequestState::Read(revision) => (revision.map_or("done".into(), found), Tone::Success),
+        RequestState::Rejected(revision) => {
+            (revision.map_or("rejected".into(), found), Tone::Failure)
+        }
+        RequestState::Failed(status) => (format!("error {status}"), Tone::Failure),
+        RequestState::Disconnected => ("disconnected".into(), Tone::Failure),
+    }
+}
+
 /// A card has room for one key, and one that was lost is the most worth seeing.
 fn belief_of(holds: &[KeyHold]) -> Option<BeliefView> {
     let hold = holds.iter().rfind(|hold| hold.is_lost).or(holds.last())?;
@@ -177,7 +192,7 @@ fn belief_of(holds: &[KeyHold]) -> Option<BeliefView> {
 mod tests {
     use kvorum_determinism::time::Time;
     use kvorum_raft::Index;
-    use kvorum_raft::store::{Key, Revision};
+    use kvorum_raft::store::Key;
 
     use super::*;
     use crate::Input;
@@ -222,6 +237,13 @@ mod tests {
         let belief = card.belief.unwrap();
         assert_eq!((belief.text.as_str(), belief.is_true), ("I hold lock (#2)", false));
         assert_eq!(card.holds, [HeldKey { key: "session".into(), revision: 2 }]);
+    }
+
+    #[test]
+    fn a_rejected_request_shows_the_revision_that_it_found() {
+        let state = RequestState::Rejected(Some(Revision(9)));
+
+        assert_eq!(state_label(state), ("it's #9".to_string(), Tone::Failure));
     }
 
     #[test]

@@ -3,16 +3,16 @@
 //! This covers listing the data, checking health, and counting the acknowledged writes that would
 //! be lost if the user undid an action or switched branches.
 
+use kvorum_api::{ApiResponse, ListedEntry, Listing, served_store};
 use kvorum_raft::Index;
 use kvorum_raft::store::Revision;
 use kvorum_script::recording::RunPosition;
-use kvorum_script::{Command, CurlAnswer, ListedEntry, Listing, parse_script, served_store};
+use kvorum_script::{Command, parse_script};
 use kvorum_sim::check::Property;
-use kvorum_sim::cluster::ActionError;
 use kvorum_sim::cluster::Cluster;
 
 use crate::director::explain_missing_majority;
-use crate::gateway::check_commits;
+use crate::gateway::{check_commits, unsupported_by_programs};
 use crate::projection::program::{latest_store, store_of};
 use crate::{Input, Playground, story};
 
@@ -20,8 +20,8 @@ use crate::{Input, Playground, story};
 impl Playground {
     /// Returns an error response if the cluster can't serve requests right now. An election counts
     /// as healthy because it only delays them.
-    pub fn check_health(&self) -> Result<(), CurlAnswer> {
-        self.check_serving().map_err(|problem| CurlAnswer::unavailable(problem.to_string()))?;
+    pub fn check_health(&self) -> Result<(), ApiResponse> {
+        self.check_serving().map_err(|problem| ApiResponse::unavailable(problem.to_string()))?;
 
         // A custom program might not implement Raft, so it might not need a majority.
         if self.has_programs() {
@@ -29,7 +29,7 @@ impl Playground {
         }
 
         match explain_missing_majority(self.cluster()) {
-            Some(reason) => Err(CurlAnswer::unavailable(reason)),
+            Some(reason) => Err(ApiResponse::unavailable(reason)),
             None => check_commits(self.cluster()),
         }
     }
@@ -83,7 +83,7 @@ impl Playground {
     }
 
     /// Responds to a request to list the store's keys or dump its contents.
-    pub fn list(&self, listing: &Listing) -> CurlAnswer {
+    pub fn list(&self, listing: &Listing) -> ApiResponse {
         let cluster = self.cluster();
         if !cluster.has_programs() {
             return listing.of_cluster(cluster);
@@ -92,14 +92,14 @@ impl Playground {
         // An empty dump would wrongly suggest that there's no data.
         let needs_all_data = match listing {
             Listing::Keys { with_values: true, .. } => {
-                return CurlAnswer::new(501, ActionError::NeedsStore.to_string());
+                return unsupported_by_programs();
             }
             Listing::Keys { with_values: false, .. } => false,
             Listing::Dump => true,
         };
         if needs_all_data && cluster.machines().all(|machine| store_of(machine).is_none()) {
             let body = "the program on these nodes doesn't expose its store".to_string();
-            return CurlAnswer::new(501, body);
+            return ApiResponse::error(501, body);
         }
 
         let to_entry =

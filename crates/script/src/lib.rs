@@ -15,16 +15,14 @@
 //!   script into steps, and its caller decides when to execute them. Use a [`Runner`] to execute
 //!   them at full speed.
 //! * `recording/` writes, parses, and replays recordings.
-//! * `http/` parses requests to the store's HTTP API and builds their responses.
+//! * `curl.rs` turns a request to the store's HTTP API into a command.
 //! * `examples/` lists the example programs that nodes can run.
 
 mod checks;
+mod curl;
 pub mod examples;
-mod http;
-mod numbers;
 pub mod recording;
 mod run;
-mod spelling;
 mod syntax;
 pub mod text;
 
@@ -33,15 +31,13 @@ pub use checks::expect::{
     UnmetExpectation, check_answer, check_decided, check_equal, join_or_none, unmet,
 };
 pub use checks::wait::{PendingWait, WaitTarget, WaitTimeout};
-pub use http::{
-    ClusterStatus, Curl, CurlAnswer, KeyHold, ListedEntry, Listing, ListingCursor, ListingPart,
-    NodeStatus, RealClient, RequestState, Route, Watch, WatchTarget, WatchedPrefix, action_of,
-    http_answer, parameter_text, parse_form, served_store, to_ttl,
+pub use curl::Curl;
+pub use kvorum_api::{
+    RealClient, Route, Watch, WatchTarget, closest_spelling, parse_form, served_store,
 };
 pub use run::answers::Answers;
 pub use run::interpreter::{Interpreter, Step};
 pub use run::runner::{Failure, PerformedAction, Runner, Verbosity, spin};
-pub use spelling::closest_spelling;
 pub use syntax::Sender;
 pub use syntax::aliases::{AliasError, UnresolvedCommand};
 pub use syntax::complete::{complete, complete_with_clients};

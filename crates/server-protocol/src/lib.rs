@@ -10,7 +10,7 @@
 //! In the code, a browser tab is a *page*. The server has one
 //! shared simulation, the *live run*. A tab that runs this simulation is the *host*, and if there's
 //! no host, the server runs it instead. Whichever side is running it responds to each
-//! [`LiveRequest`] and reports changes in a [`RunUpdate`].
+//! [`FromServer::Request`] and reports changes in a [`RunUpdate`].
 //!
 //! In a *class*, other people join the live run as *participants*. They follow what the host is
 //! showing, send requests to the cluster, and answer the host's questions.
@@ -97,6 +97,7 @@ pub use class::{ClassQuestion, ClassView, Command, HostView, Person, RequestPoli
 pub use following::{
     Cursor, Feed, Follower, FromFollower, Replacement, Seen, ToFollower, WholeRun,
 };
+pub use kvorum_api::LiveRequest;
 pub use kvorum_playground::gateway::{MAX_STORE_BYTES, MAX_STORE_KEYS};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
@@ -105,7 +106,7 @@ pub use messages::batch::{BatchError, add, split, split_at_most};
 pub use messages::host::{FromPage, FromServer, LiveRun, OfferedRun, StorageEntry, StoreLocation};
 pub use messages::participant::{FromParticipant, ToParticipant};
 pub use messages::{MessageError, VERSION, read, write};
-pub use requests::{ClientRequest, ClientRequestError, LiveRequest};
+pub use requests::{ClientRequest, ClientRequestError};
 pub use run::change::{RunChange, inputs_for_mirror};
 pub use run::lineage::{contains_actions, continues, is_successor, is_untouched};
 pub use run::update::{Extent, Position, RunUpdate, UpdateTracker};

@@ -39,7 +39,7 @@ pub const LIMITS: Limits = Limits {
     request_bytes: 800_000,
     waiting: 500,
     watches: 5_000,
-    real_clients: 16,
+    real_clients: kvorum_api::RealClient::MAX_COUNT,
     request_timeout: RealTime::from_secs(30),
     host_message_bytes: kvorum_playground::MAX_SAVED_RUN_BYTES + 4_096,
     participant_message_bytes: 65_536,

@@ -1,30 +1,14 @@
-//! Requests to the live run, from HTTP clients and from the participants in a class.
+//! The requests that the participants in a class send to the live run.
 
 use std::fmt;
 
+use kvorum_api::{LiveRequest, Route};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{Command, Mistake, Route, parse_line};
+use kvorum_script::{Command, Mistake, parse_line};
 use kvorum_sim::cluster::{Action, Operation};
-use serde::{Deserialize, Serialize};
 
 use crate::limits::LIMITS;
-
-/// A request that the server has parsed, on its way to whichever side is running the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LiveRequest {
-    pub route: Route,
-    /// The simulated client that sends the request, or `None` if any free one will do.
-    pub client: Option<ClientId>,
-    /// Whether an HTTP client is waiting for the response. A tab speeds up for a stream of those.
-    pub is_http: bool,
-}
-
-impl LiveRequest {
-    pub fn http(route: Route) -> Self {
-        Self { route, client: None, is_http: true }
-    }
-}
 
 impl From<ClientRequest> for LiveRequest {
     fn from(ClientRequest { operation, via }: ClientRequest) -> Self {

@@ -3,8 +3,8 @@
 //! A lifetime follows the simulated clock. A live store converts it to real time when it receives
 //! the request.
 
+use kvorum_api::to_ttl;
 use kvorum_raft::store::{Command, Expected, Key, KeyChange, Revision, Ttl, TtlClock};
-use kvorum_script::to_ttl;
 use kvorum_sim::cluster::Operation;
 use yew::{Callback, Html, UseStateHandle, html};
 

@@ -15,10 +15,10 @@ pub(crate) mod store;
 
 use std::rc::Rc;
 
+use kvorum_api::RealClient;
 use kvorum_class::LessonQuestions;
 use kvorum_course::Entry;
 use kvorum_playground::{Input, SavedRun};
-use kvorum_script::RealClient;
 use kvorum_server_protocol::{
     ClassQuestion, Command, Extent, FromPage, FromServer, HostView, LiveRun, OfferedRun, Position,
     StorageEntry, UpdateTracker, contains_actions,

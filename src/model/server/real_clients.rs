@@ -1,6 +1,6 @@
 //! Passes the server's reports about real programs on to the playground, which makes their cards.
 
-use kvorum_script::RealClient;
+use kvorum_api::RealClient;
 
 use crate::model::{AppState, Effect};
 

@@ -3,10 +3,10 @@
 //! A single request runs at playback speed so that the user can watch it. If an HTTP client sends a
 //! stream of them, each frame runs the pending requests to completion instead.
 
+use kvorum_api::{ApiResponse, LiveRequest};
 use kvorum_playground::Playground;
-use kvorum_playground::gateway::Gateway;
-use kvorum_script::CurlAnswer;
-use kvorum_server_protocol::{FromPage, LiveRequest};
+use kvorum_playground::gateway::{Call, Gateway};
+use kvorum_server_protocol::FromPage;
 
 use super::RunOwner;
 use crate::model::AppState;
@@ -25,9 +25,8 @@ const IN_COURSE_ERROR: &str = "the app has a lesson or challenge open, and outsi
 
 #[derive(Default)]
 pub(super) struct Requests {
-    gateway: Gateway,
-    /// The tickets of the HTTP requests that the cluster is working on.
-    http_tickets: Vec<u64>,
+    /// The requests that the cluster is working on, with the server's tickets.
+    gateway: Gateway<u64>,
     /// Requests that are waiting for the live run to open or for the user to answer a confirmation
     /// dialog, with their tickets.
     held: Vec<(u64, LiveRequest)>,
@@ -42,7 +41,7 @@ pub(super) struct Requests {
 impl Requests {
     /// Whether an HTTP client is waiting for a response.
     fn is_busy(&self) -> bool {
-        !self.http_tickets.is_empty()
+        self.gateway.pending().any(|call| call.request.is_http)
     }
 
     /// Collects the responses that are ready, as messages for the server.
@@ -56,9 +55,8 @@ impl Requests {
         }
 
         let mut messages = Vec::new();
-        for (ticket, response) in self.gateway.take_responses(playground) {
-            self.http_tickets.retain(|pending| *pending != ticket);
-            messages.push(FromPage::Answer { ticket, response });
+        for (call, response) in self.gateway.take_responses(playground) {
+            messages.push(FromPage::Answer { ticket: call.caller, response });
         }
         messages
     }
@@ -74,23 +72,22 @@ impl Requests {
     fn submit(
         &mut self,
         ticket: u64,
-        request: &LiveRequest,
+        request: LiveRequest,
         playground: &mut Playground,
         now_ms: f64,
-    ) -> Option<CurlAnswer> {
+    ) -> Option<ApiResponse> {
         let has_stream_ended = !self.is_busy() && now_ms - self.last_busy_ms > MAX_STREAM_GAP_MS;
         if has_stream_ended {
             self.stream_length = 0;
         }
 
-        let response =
-            self.gateway.start_request(ticket, &request.route, request.client, playground);
-        if response.is_none() && request.is_http {
-            self.http_tickets.push(ticket);
+        let LiveRequest { client, is_http, .. } = request;
+        let finished = self.gateway.start(Call { request, caller: ticket }, playground);
+        if finished.is_none() && is_http {
             self.stream_length = self.stream_length.saturating_add(1);
-            self.is_sender_named = request.client.is_some();
+            self.is_sender_named = client.is_some();
         }
-        response
+        finished.map(|(_, response)| response)
     }
 }
 
@@ -103,7 +100,7 @@ impl AppState {
         }
 
         if self.activity.owns_run() {
-            let response = CurlAnswer::unavailable(IN_COURSE_ERROR.to_string());
+            let response = ApiResponse::unavailable(IN_COURSE_ERROR.to_string());
             return self.send_response(ticket, response);
         }
 
@@ -114,13 +111,13 @@ impl AppState {
         }
 
         self.drop_history_if_too_long();
-        match self.server.requests.submit(ticket, &request, &mut self.playground, self.now_ms) {
+        match self.server.requests.submit(ticket, request, &mut self.playground, self.now_ms) {
             Some(response) => self.send_response(ticket, response),
             None => self.adopt_run_for_http_client(),
         }
     }
 
-    fn send_response(&mut self, ticket: u64, response: CurlAnswer) {
+    fn send_response(&mut self, ticket: u64, response: ApiResponse) {
         // Update the server first, because a list of keys could reveal a write that it doesn't
         // have yet.
         self.send_updates();

@@ -1,10 +1,10 @@
 //! An app whose cluster handles the requests that HTTP clients send to the server.
 
+use kvorum_api::{LiveRequest, Route};
 use kvorum_determinism::time::Time;
 use kvorum_playground::director::Demonstration;
 use kvorum_playground::{Input, Playground};
-use kvorum_script::Route;
-use kvorum_server_protocol::{FromServer, LiveRequest};
+use kvorum_server_protocol::FromServer;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use super::action;

@@ -1,10 +1,10 @@
 //! Where the app shows the cards of real programs.
 
 use expect_test::expect;
+use kvorum_api::{KeyHold, RealClient, RequestState, Route};
 use kvorum_playground::{Input, Speed};
 use kvorum_raft::Index;
 use kvorum_raft::store::{ClientId, Command, Expiry, Key, Revision};
-use kvorum_script::{KeyHold, RealClient, RequestState, Route};
 use kvorum_server_protocol::{FromServer, ToParticipant, write};
 use kvorum_sim::cluster::Operation;
 

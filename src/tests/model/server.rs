@@ -69,7 +69,7 @@ impl Server {
                     (!has_it).then(|| LiveRun { text: text(), kept_as: self.kept_as.clone() });
                 return Some(FromServer::Host(run));
             }
-            FromPage::Answer { response, .. } => self.answers.push(Some(response.status)),
+            FromPage::Answer { response, .. } => self.answers.push(Some(response.status())),
             FromPage::Declined { .. } => self.answers.push(None),
             FromPage::Class(command) => self.class_commands.push(command),
             FromPage::Shows(news) => {

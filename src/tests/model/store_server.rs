@@ -1,9 +1,9 @@
 //! A store's server for one page: the real [`Feed`], without threads, sockets or a disk.
 
-use kvorum_playground::gateway::Gateway;
+use kvorum_api::{LiveRequest, Route};
+use kvorum_playground::gateway::{Call, Gateway};
 use kvorum_playground::{Input, Playground, SavedRun};
 use kvorum_raft::store::ClientId;
-use kvorum_script::Route;
 use kvorum_server_protocol::{
     Cursor, Feed, FromFollower, FromPage, FromServer, Replacement, StoreLocation, ToFollower,
 };
@@ -31,12 +31,13 @@ impl StoreServer {
     pub(super) fn ask_as(&mut self, client: Option<ClientId>, route: &Route) -> String {
         self.feed.advance_past_tabs(&mut self.playground);
         let mut gateway = Gateway::default();
-        let answer =
-            gateway.start_request(1, route, client, &mut self.playground).unwrap_or_else(|| {
-                self.playground.finish_outside_requests().expect("no script");
-                gateway.take_responses(&mut self.playground).remove(0).1
-            });
-        answer.body
+        let request = LiveRequest { client, ..LiveRequest::http(route.clone()) };
+        let finished = gateway.start(Call { request, caller: () }, &mut self.playground);
+        let (_, response) = finished.unwrap_or_else(|| {
+            self.playground.finish_outside_requests().expect("no script");
+            gateway.take_responses(&mut self.playground).remove(0)
+        });
+        response.into_text()
     }
 
     /// Offsets new revisions, as a server does when it's restored from a backup.

@@ -1,10 +1,10 @@
 //! `docs/reference/http.md`: example requests with their real answers, and the limits.
 
+use kvorum_api::{ApiResponse, LiveRequest, RealClient, Route};
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::gateway::{Gateway, MAX_STORE_BYTES, MAX_STORE_KEYS};
+use kvorum_playground::gateway::{Call, Gateway, MAX_STORE_BYTES, MAX_STORE_KEYS};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::store::{Key, Ttl, Txn, Value};
-use kvorum_script::{CurlAnswer, RealClient, Route};
 use kvorum_server_protocol::LIMITS;
 use kvorum_sim::cluster::Operation;
 
@@ -49,14 +49,14 @@ fn example_requests() -> String {
         "DELETE /nodes/n4",
     ];
     let row = |path: &str| {
-        let CurlAnswer { status, body, revision } = send_request(&mut playground, path);
-        let revision = revision.map(|revision| revision.to_string()).unwrap_or_default();
-        vec![code(path), status.to_string(), revision, code(&body)]
+        let response = send_request(&mut playground, path);
+        let revision = response.revision.map(|revision| revision.to_string()).unwrap_or_default();
+        vec![code(path), response.status().to_string(), revision, code(&response.into_text())]
     };
     table(&["Request", "Status", "Revision", "Response"], paths.into_iter().map(row))
 }
 
-fn send_request(playground: &mut Playground, request: &str) -> CurlAnswer {
+fn send_request(playground: &mut Playground, request: &str) -> ApiResponse {
     let (_, path) = request.split_once('/').expect("a path");
     let route = match Route::parse_with_query(path) {
         Ok(route) => route,
@@ -64,15 +64,15 @@ fn send_request(playground: &mut Playground, request: &str) -> CurlAnswer {
     };
 
     let mut gateway = Gateway::default();
-    let immediate_response = gateway.start_request(1, &route, None, playground);
-    immediate_response.unwrap_or_else(|| {
-        loop {
-            apply(playground, Input::Advance(RealTime::from_millis(10)));
-            if let Some((_, answer)) = gateway.take_responses(playground).pop() {
-                return answer;
-            }
+    let call = Call { request: LiveRequest::http(route), caller: () };
+    let mut finished = gateway.start(call, playground);
+    loop {
+        if let Some((_, response)) = finished {
+            return response;
         }
-    })
+        apply(playground, Input::Advance(RealTime::from_millis(10)));
+        finished = gateway.take_responses(playground).pop();
+    }
 }
 
 /// A table of the limits on HTTP requests and on the store.

@@ -15,7 +15,7 @@ use std::{env, fs};
 
 use futures_util::future::join_all;
 use futures_util::{SinkExt, StreamExt};
-use kvorum_playground::gateway::Gateway;
+use kvorum_playground::gateway::{Call, Gateway};
 use kvorum_playground::{Input, Playground};
 use kvorum_server_protocol::{
     Extent, FromPage, FromParticipant, FromServer, LIMITS, ToParticipant, UpdateTracker, VERSION,
@@ -91,15 +91,14 @@ async fn run_host(address: SocketAddr, token: String, send_times: SendTimes) -> 
                 if let FromServer::Request { ticket, request } =
                     read(&bytes, LIMITS.host_message_bytes).unwrap()
                 {
-                    let response =
-                        gateway.start_request(ticket, &request.route, request.client, &mut playground);
-                    messages.extend(response.map(|response| FromPage::Answer { ticket, response }));
+                    let finished = gateway.start(Call { request, caller: ticket }, &mut playground);
+                    messages.extend(finished.map(|(_, response)| FromPage::Answer { ticket, response }));
                 }
             }
             _ = ticks.tick() => {
                 let real = std::mem::replace(&mut last, Instant::now()).elapsed();
                 playground.apply(Input::Advance(real)).unwrap();
-                for (ticket, response) in gateway.take_responses(&mut playground) {
+                for (Call { caller: ticket, .. }, response) in gateway.take_responses(&mut playground) {
                     messages.push(FromPage::Answer { ticket, response });
                 }
                 if sent_at.elapsed() >= Duration::from_millis(100)

@@ -1,8 +1,8 @@
 //! The limits on a store's size. Once it reaches one, only writes that add data are rejected.
 
+use kvorum_api::{ApiResponse, served_store};
 use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::store::{Key, Store, Value};
-use kvorum_script::{CurlAnswer, served_store};
 use kvorum_sim::cluster::{Cluster, Operation};
 
 pub const MAX_STORE_KEYS: usize = 200_000;
@@ -39,7 +39,7 @@ impl Size {
 
 /// Fails with status 507 if the store won't have room for `operation` once the requests in progress
 /// have finished.
-pub fn check_capacity(cluster: &Cluster, operation: &Operation) -> Result<(), CurlAnswer> {
+pub fn check_capacity(cluster: &Cluster, operation: &Operation) -> Result<(), ApiResponse> {
     let Some((_, store)) = served_store(cluster) else { return Ok(()) };
     let in_progress = || cluster.request_traces().map(|request| &request.operation);
 
@@ -55,7 +55,7 @@ pub fn check_capacity(cluster: &Cluster, operation: &Operation) -> Result<(), Cu
         return Ok(());
     };
     let body = format!("the store has reached its limit of {limit}; delete keys to make room");
-    Err(CurlAnswer::new(507, body))
+    Err(ApiResponse::error(507, body))
 }
 
 /// Describes the limit that the store would exceed if it grew by `added`, if any. A write in

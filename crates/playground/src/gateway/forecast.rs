@@ -3,23 +3,23 @@
 //! Counting the running nodes isn't enough. A membership change that never committed, a failing
 //! disk, or a slow network can each stop a cluster in which a majority seems to be up.
 
+use kvorum_api::ApiResponse;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key};
-use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Action, Answer, CLIENT_TIMEOUT, CallEvent, Cluster, Hold, Operation};
 
 /// Fails with status 503 if a write would time out.
-pub(crate) fn check_commits(cluster: &Cluster) -> Result<(), CurlAnswer> {
+pub(crate) fn check_commits(cluster: &Cluster) -> Result<(), ApiResponse> {
     if !can_forecast(cluster) || commits_write(cluster.clone()) {
         return Ok(());
     }
-    Err(CurlAnswer::unavailable(format!(
+    Err(ApiResponse::unavailable(format!(
         "The cluster can't commit a write within {CLIENT_TIMEOUT} of simulated time."
     )))
 }
 
 /// Fails with status 409 if the cluster couldn't serve requests once `node` is removed.
-pub(super) fn check_removal(cluster: &Cluster, node: NodeId) -> Result<(), CurlAnswer> {
+pub(super) fn check_removal(cluster: &Cluster, node: NodeId) -> Result<(), ApiResponse> {
     let mut copy = cluster.clone();
     // If the real cluster rejects the removal too, it has a more specific reason.
     if !can_forecast(cluster) || copy.apply(&Action::Remove(node)).is_err() {
@@ -40,7 +40,7 @@ pub(super) fn check_removal(cluster: &Cluster, node: NodeId) -> Result<(), CurlA
         "{node} wasn't removed, because the remaining nodes wouldn't have a working majority; send \
          POST /repair first, or remove the nodes that are down"
     );
-    Err(CurlAnswer::new(409, problem))
+    Err(ApiResponse::error(409, problem))
 }
 
 /// A user's program might not need a majority, and held events wait for the user.

@@ -1,8 +1,8 @@
 //! `POST /repair`, which ends all of a simulated cluster's faults and experiments without needing
 //! the app.
 
+use kvorum_api::{ApiResponse, ResponseBody};
 use kvorum_raft::{Rule, Settings};
-use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Action, Cluster, Hold, Link, Timing};
 
 use crate::{Input, Playground, Problem};
@@ -70,16 +70,16 @@ pub fn repair_advice(playground: &Playground) -> Option<String> {
 }
 
 /// Repairs the cluster, and responds with the actions that were performed.
-pub(super) fn repair(playground: &mut Playground) -> CurlAnswer {
+pub(super) fn repair(playground: &mut Playground) -> ApiResponse {
     if playground.is_past() {
-        return CurlAnswer::unavailable(Problem::ShowsPast.to_string());
+        return ApiResponse::unavailable(Problem::ShowsPast.to_string());
     }
 
     let count_before = playground.recording().actions.len();
     if let Err(problem) = playground.apply(Input::Together(repair_actions(playground))) {
-        return CurlAnswer::unavailable(problem.to_string());
+        return ApiResponse::unavailable(problem.to_string());
     }
 
     let performed = playground.recording().actions.iter().skip(count_before);
-    CurlAnswer::repaired(performed.map(|timed| &timed.action))
+    ResponseBody::Repaired(performed.map(|timed| timed.action.to_string()).collect()).into()
 }

@@ -1,9 +1,9 @@
 //! Prepares a cluster for the API's revisions, lifetimes, and watches.
 
+use kvorum_api::{ApiResponse, served_store};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Command, Key, TtlClock};
 use kvorum_script::recording::TimedAction;
-use kvorum_script::{CurlAnswer, served_store};
 use kvorum_sim::cluster::{ActionError, Cluster, Operation};
 
 use crate::history::Base;
@@ -13,8 +13,8 @@ use crate::{Input, Playground, Ticket};
 const UNUSED_TICKET: Ticket = Ticket(u64::MAX);
 
 /// The response when a cluster that runs a user's program is asked for more than it has.
-pub fn unsupported_by_programs() -> CurlAnswer {
-    CurlAnswer::new(501, ActionError::NeedsStore.to_string())
+pub fn unsupported_by_programs() -> ApiResponse {
+    ApiResponse::error(501, ActionError::NeedsStore.to_string())
 }
 
 /// Makes sure that every write from now on gets a revision.
@@ -41,13 +41,13 @@ pub fn enable_revisions(playground: &mut Playground) {
 /// Rejects the renewal of a permanent key, which the store itself would report as a success.
 ///
 /// We can check in advance, because a key can't get a lifetime without getting a new revision.
-pub(super) fn check_renewal(cluster: &Cluster, operation: &Operation) -> Result<(), CurlAnswer> {
+pub(super) fn check_renewal(cluster: &Cluster, operation: &Operation) -> Result<(), ApiResponse> {
     if let Some((key, revision)) = operation.command().and_then(Command::renewal)
         && let Some(stored) = served_store(cluster).and_then(|(_, store)| store.stored(key))
         && stored.revision == revision
         && stored.ttl().is_none()
     {
-        return Err(CurlAnswer::cannot_renew_permanent(key, revision));
+        return Err(ApiResponse::cannot_renew_permanent(key, revision));
     }
     Ok(())
 }

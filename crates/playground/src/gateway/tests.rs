@@ -3,21 +3,25 @@ use expect_test::expect;
 use super::*;
 
 /// Sends a request such as `get?key=city`, and runs the cluster until it has finished.
-fn send(playground: &mut Playground, request: &str) -> CurlAnswer {
+fn send(playground: &mut Playground, request: &str) -> ApiResponse {
     send_as(playground, request, None)
 }
 
-fn send_as(playground: &mut Playground, request: &str, client: Option<ClientId>) -> CurlAnswer {
-    let route = Route::parse_with_query(request).unwrap();
+fn send_as(playground: &mut Playground, request: &str, client: Option<ClientId>) -> ApiResponse {
     let mut gateway = Gateway::default();
-    let mut response = gateway.start_request(1, &route, client, playground);
+    let mut finished = gateway.start(call(request, client), playground);
     loop {
-        if let Some(response) = response {
+        if let Some((_, response)) = finished {
             return response;
         }
         playground.finish_outside_requests().unwrap();
-        response = gateway.take_responses(playground).pop().map(|(_, response)| response);
+        finished = gateway.take_responses(playground).pop();
     }
+}
+
+fn call(request: &str, client: Option<ClientId>) -> Call<()> {
+    let route = Route::parse_with_query(request).unwrap();
+    Call { request: LiveRequest { client, ..LiveRequest::http(route) }, caller: () }
 }
 
 #[test]
@@ -30,14 +34,16 @@ fn the_http_endpoints_reflect_a_write() {
         ("get?key=other", 404, "Key not found", Some(0)),
         ("keys", 200, r#"{"keys":["myKey"]}"#, None),
     ] {
-        let expected = CurlAnswer::new(status, body.into()).with_revision(revision.map(Revision));
-        assert_eq!(send(&mut playground, request), expected);
+        let response = send(&mut playground, request);
+        assert_eq!((response.status(), response.revision), (status, revision.map(Revision)));
+        assert_eq!(response.into_text(), body);
     }
 
     // The cluster's status names the leader and no broken property.
-    let CurlAnswer { status, body, .. } = send(&mut playground, "cluster");
+    let response = send(&mut playground, "cluster");
     let leader = playground.view().summary.leader.unwrap();
-    assert_eq!(status, 200);
+    assert_eq!(response.status(), 200);
+    let body = response.into_text();
     assert!(body.contains(&format!(r#""leader":"{leader}""#)), "{body}");
     assert!(body.contains(r#""broken":[]"#), "{body}");
 }
@@ -67,8 +73,8 @@ fn a_write_without_a_majority_times_out_with_503() {
 
     let response = send(&mut playground, "set?key=k&value=v");
 
-    assert_eq!(response.status, 503);
-    expect!["no response within 3s of simulated time, so the write may or may not have happened; check /cluster to see if there is a leader"].assert_eq(&response.body);
+    assert_eq!(response.status(), 503);
+    expect!["no response within 3s of simulated time, so the write may or may not have happened; check /cluster to see if there is a leader"].assert_eq(&response.into_text());
 }
 
 #[test]
@@ -77,11 +83,11 @@ fn the_health_check_needs_a_majority_and_an_unpaused_cluster() {
 
     for (line, status) in [("kill n1", 200), ("partition n2 | n3", 503), ("heal", 200)] {
         act(&mut playground, line);
-        assert_eq!(send(&mut playground, "health").status, status, "{line}");
+        assert_eq!(send(&mut playground, "health").status(), status, "{line}");
     }
 
     playground.apply(Input::Pause).unwrap();
-    assert_eq!(send(&mut playground, "health").status, 503);
+    assert_eq!(send(&mut playground, "health").status(), 503);
 }
 
 #[test]
@@ -91,7 +97,7 @@ fn a_paused_cluster_responds_with_503() {
 
     let response = send(&mut playground, "get?key=k");
 
-    assert_eq!(response, CurlAnswer::unavailable(Problem::StandsStill.to_string()));
+    assert_eq!(response, ApiResponse::unavailable(Problem::StandsStill.to_string()));
 }
 
 fn act(playground: &mut Playground, line: &str) {
@@ -101,10 +107,10 @@ fn act(playground: &mut Playground, line: &str) {
 /// Returns a working cluster whose client has kept trying to write throughout a long outage.
 fn after_outage() -> Playground {
     let mut playground = Playground::new(1, 1);
-    assert_eq!(send(&mut playground, "set?key=city&value=Oslo").status, 200);
+    assert_eq!(send(&mut playground, "set?key=city&value=Oslo").status(), 200);
     act(&mut playground, "kill n1");
     for _ in 0..25 {
-        assert_eq!(send(&mut playground, "set?key=city&value=Rome").status, 503);
+        assert_eq!(send(&mut playground, "set?key=city&value=Rome").status(), 503);
     }
     act(&mut playground, "restart n1");
     playground
@@ -116,7 +122,7 @@ fn a_write_is_resent_if_its_session_had_already_expired() {
 
     // The client's session expired during the outage, so this only succeeds if the gateway
     // resends it.
-    assert_eq!(send(&mut playground, "set?key=city&value=Lima&expected=Oslo").status, 200);
+    assert_eq!(send(&mut playground, "set?key=city&value=Lima&expected=Oslo").status(), 200);
 }
 
 #[test]
@@ -127,7 +133,7 @@ fn a_write_is_not_resent_if_its_session_may_have_expired_after_it_was_executed()
         let mut playground = after_outage();
         act(&mut playground, experiment);
 
-        send(&mut playground, "set?key=city&value=Lima").body
+        send(&mut playground, "set?key=city&value=Lima").into_text()
     });
 
     expect![[r#"
@@ -145,7 +151,7 @@ fn a_removal_that_would_leave_no_running_majority_is_rejected() {
     act(&mut playground, "kill n5");
 
     let statuses = ["nodes/n1", "nodes/n3", "nodes/n4", "set?key=k&value=v", "nodes/n5"]
-        .map(|request| send(&mut playground, request).status);
+        .map(|request| send(&mut playground, request).status());
 
     assert_eq!(statuses, [200, 200, 409, 200, 200]);
 }
@@ -158,8 +164,8 @@ fn a_removal_counts_the_ones_that_are_still_in_progress() {
     let mut gateway = Gateway::default();
 
     let [first, second] = [1, 2].map(|node| {
-        let route = Route::parse_with_query(&format!("nodes/n{node}")).unwrap();
-        gateway.start_request(node, &route, None, &mut playground).map(|response| response.status)
+        let finished = gateway.start(call(&format!("nodes/n{node}"), None), &mut playground);
+        finished.map(|(_, response)| response.status())
     });
 
     assert_eq!([first, second], [None, Some(409)]);
@@ -173,8 +179,8 @@ fn the_health_check_fails_whenever_a_write_would() {
         let mut playground = Playground::new(3, 1);
         send(&mut playground, "set?key=k&value=v");
         faults.iter().for_each(|fault| act(&mut playground, fault));
-        assert_eq!(send(&mut playground, "set?key=k&value=w").status, 503, "{faults:?}");
+        assert_eq!(send(&mut playground, "set?key=k&value=w").status(), 503, "{faults:?}");
 
-        assert_eq!(send(&mut playground, "health").status, 503, "{faults:?}");
+        assert_eq!(send(&mut playground, "health").status(), 503, "{faults:?}");
     }
 }

@@ -3,9 +3,9 @@
 //! A run records a program's requests under a number, such as `c100`. Its name comes from the
 //! server's reports, so whatever describes a request asks [`RealClients`] for it.
 
+use kvorum_api::RealClient;
 use kvorum_raft::store::{ClientId, Request, Revision};
 use kvorum_raft::{Index, Payload};
-use kvorum_script::RealClient;
 use kvorum_sim::cluster::{ActorName, Cluster, FactKind, Hop, Machine, RequestId};
 
 use super::LogLine;

@@ -2,12 +2,11 @@
 
 use std::collections::VecDeque;
 
+use kvorum_api::ApiResponse;
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
-use kvorum_script::{
-    Answers, Command, CurlAnswer, Interpreter, PendingWait, WaitTarget, http_answer,
-};
+use kvorum_script::{Answers, Command, Interpreter, PendingWait, WaitTarget};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace};
 
@@ -17,8 +16,6 @@ use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, truncat
 
 /// How many lines of scrollback the console keeps.
 const MAX_LINES: usize = 500;
-
-const HTTP_OK: u16 = 200;
 
 /// The format in which a response is printed.
 #[derive(Clone, Copy, Debug)]
@@ -168,7 +165,7 @@ impl Console {
             match pending.style {
                 AnswerStyle::Plain => self.print_plain_answer(request, answer, pending),
                 AnswerStyle::Curl => {
-                    self.print_curl(&http_answer(&request.operation, answer, request.revision))
+                    self.print_curl(ApiResponse::of(&request.operation, answer, request.revision))
                 }
             }
         }
@@ -220,9 +217,9 @@ impl Console {
         self.answers = Answers::default();
     }
 
-    pub(super) fn print_curl(&mut self, answer: &CurlAnswer) {
-        let kind = if answer.status == HTTP_OK { ConsoleKind::Output } else { ConsoleKind::Error };
-        for line in answer.lines() {
+    pub(super) fn print_curl(&mut self, response: ApiResponse) {
+        let kind = if response.is_success() { ConsoleKind::Output } else { ConsoleKind::Error };
+        for line in response.into_lines() {
             self.print(kind, line);
         }
     }

@@ -1,8 +1,8 @@
 //! Sends external requests, such as those from HTTP clients, and collects their responses.
 
+use kvorum_api::action_of;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::action_of;
 use kvorum_sim::cluster::{Action, CLIENT_TIMEOUT, Operation};
 
 use crate::{OutsideAnswer, Playground, Problem, Ticket};

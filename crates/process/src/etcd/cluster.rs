@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::future::BoxFuture;
+use kvorum_api::{ApiResponse, Listing, Watch};
 use kvorum_raft::NodeId;
-use kvorum_script::{CurlAnswer, Listing, Watch};
 use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::format::{Health, System, SystemInfo};
@@ -253,19 +253,19 @@ impl Cluster {
 }
 
 impl LiveStore for Cluster {
-    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, ApiResponse> {
         Box::pin(self.handle_http_request(operation, via))
     }
 
-    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(CurlAnswer::from) })
+    fn list(&self, listing: Listing) -> BoxFuture<'_, ApiResponse> {
+        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(ApiResponse::from) })
     }
 
-    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<CurlAnswer>> {
+    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<ApiResponse>> {
         Box::pin(self.client.watch(watch))
     }
 
-    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
+    fn check_health(&self) -> BoxFuture<'_, Result<(), ApiResponse>> {
         Box::pin(self.client.check_health())
     }
 }

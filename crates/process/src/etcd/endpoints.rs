@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::{BoxFuture, join_all};
+use kvorum_api::{ApiResponse, Listing, Watch, action_of};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{CurlAnswer, Listing, Watch, action_of};
 use kvorum_sim::cluster::{Action, MAX_NODES, Operation};
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::cluster::members::NO_ENDPOINT;
@@ -326,7 +326,7 @@ impl Endpoints {
 
     /// Responds to an HTTP client. If the operation isn't allowed on this cluster, the response
     /// says why, and suggests an `etcdctl` command for a membership change.
-    async fn handle_http_request(&self, operation: Operation, via: Option<NodeId>) -> CurlAnswer {
+    async fn handle_http_request(&self, operation: Operation, via: Option<NodeId>) -> ApiResponse {
         if matches!(operation, Operation::Read { .. }) {
             return self.client.handle_key_request(operation, via).await;
         }
@@ -347,7 +347,7 @@ impl Endpoints {
             }
             _ => why.to_string(),
         };
-        CurlAnswer::new(403, body)
+        ApiResponse::error(403, body)
     }
 
     /// Performs a client request or a leadership transfer, which are the only actions that don't
@@ -467,19 +467,19 @@ async fn poll(api: &Api, url: &str, has_responded: bool) -> PollResult {
 }
 
 impl LiveStore for Endpoints {
-    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, ApiResponse> {
         Box::pin(self.handle_http_request(operation, via))
     }
 
-    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(CurlAnswer::from) })
+    fn list(&self, listing: Listing) -> BoxFuture<'_, ApiResponse> {
+        Box::pin(async move { self.client.list(&listing).await.unwrap_or_else(ApiResponse::from) })
     }
 
-    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<CurlAnswer>> {
+    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<ApiResponse>> {
         Box::pin(self.client.watch(watch))
     }
 
-    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
+    fn check_health(&self) -> BoxFuture<'_, Result<(), ApiResponse>> {
         Box::pin(self.client.check_health())
     }
 }

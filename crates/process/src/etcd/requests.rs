@@ -1,8 +1,8 @@
 //! Handles requests from scripts, the app, and HTTP clients for a cluster that Kvorum started.
 
+use kvorum_api::{ApiResponse, action_of};
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Change, NodeId};
-use kvorum_script::{CurlAnswer, action_of, http_answer};
 use kvorum_sim::cluster::{ActionError, Answer, Operation};
 
 use super::cluster::Cluster;
@@ -35,16 +35,16 @@ impl Cluster {
         &self,
         operation: Operation,
         via: Option<NodeId>,
-    ) -> CurlAnswer {
+    ) -> ApiResponse {
         match &operation {
             Operation::Change(Change::Remove(node)) if self.addresses.all().len() == 1 => {
                 let body = format!("{}: add another node first", ActionError::Last(*node));
-                CurlAnswer::new(409, body)
+                ApiResponse::error(409, body)
             }
             Operation::Change(_) => {
                 match self.perform(&action_of(ClientId::YOU, operation.clone(), None)).await {
-                    Ok(_) => http_answer(&operation, &Answer::Changed, None),
-                    Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
+                    Ok(_) => ApiResponse::of(&operation, &Answer::Changed, None),
+                    Err(error) => ApiResponse::unavailable(format!("{error:#}")),
                 }
             }
             Operation::Write(_) | Operation::Read { .. } | Operation::Watch { .. } => {

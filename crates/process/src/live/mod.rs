@@ -20,8 +20,8 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use futures_util::future::BoxFuture;
+use kvorum_api::{ApiResponse, Listing, Watch};
 use kvorum_raft::NodeId;
-use kvorum_script::{CurlAnswer, Listing, Watch};
 use kvorum_sim::cluster::{Action, Operation};
 
 pub use journal::{Journal, to_trace_duration};
@@ -50,13 +50,13 @@ pub trait LiveCluster: Send + Sync + 'static {
 /// A real cluster that can serve the store's HTTP API.
 pub trait LiveStore: LiveCluster {
     /// Reads or writes a key, or changes the cluster's membership.
-    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer>;
+    fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, ApiResponse>;
 
-    fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer>;
+    fn list(&self, listing: Listing) -> BoxFuture<'_, ApiResponse>;
 
     /// Waits for a change. Dropping the future ends the watch. Watchers may share a response.
-    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<CurlAnswer>>;
+    fn watch(&self, watch: Watch) -> BoxFuture<'_, Arc<ApiResponse>>;
 
     /// Checks whether the cluster can serve requests. If it can't, the error is the HTTP response.
-    fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>>;
+    fn check_health(&self) -> BoxFuture<'_, Result<(), ApiResponse>>;
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use kvorum_api::ApiResponse;
 use kvorum_raft::store::{Outcome, Revision, Unmet};
-use kvorum_script::{CurlAnswer, http_answer};
 use kvorum_sim::cluster::{Answer, Operation};
 use kvorum_trace::format::TraceAnswer;
 
@@ -40,7 +40,7 @@ impl Response {
         }
     }
 
-    pub(crate) fn to_http(&self, operation: &Operation) -> CurlAnswer {
-        http_answer(operation, &self.answer(), self.revision)
+    pub(crate) fn to_http(&self, operation: &Operation) -> ApiResponse {
+        ApiResponse::of(operation, &self.answer(), self.revision)
     }
 }

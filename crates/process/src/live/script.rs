@@ -115,13 +115,13 @@ impl LiveScriptRunner {
             }
             Step::Curl { action, operation } => {
                 if let Some(response) = self.cluster.perform_action(&action).await? {
-                    for line in response.to_http(&operation).lines() {
+                    for line in response.to_http(&operation).into_lines() {
                         (self.print)(line);
                     }
                 }
             }
-            Step::Listed(response) => (self.print)(response.body),
-            Step::BadCurl(response) => bail!("{}", response.body),
+            Step::Listed(response) => (self.print)(response.into_text()),
+            Step::BadCurl(response) => bail!("{}", response.into_text()),
             Step::Wait(Wait::For(duration)) => {
                 tokio::time::sleep(Duration::from_micros(duration.as_micros())).await;
             }

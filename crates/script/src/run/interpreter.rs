@@ -7,12 +7,13 @@
 
 use std::collections::VecDeque;
 
+use kvorum_api::{ApiResponse, action_of};
 use kvorum_determinism::time::Time;
 use kvorum_raft::SimulationVersion;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Operation, YOU};
 
-use crate::http::{Curl, CurlAnswer, action_of};
+use crate::curl::Curl;
 use crate::recording::VERSION;
 use crate::syntax::aliases::{AliasError, UnresolvedCommand};
 use crate::syntax::error::Mistake;
@@ -35,9 +36,9 @@ pub enum Step {
     /// Sends a request, waits for the response, and prints it as `curl` would.
     Curl { action: Action, operation: Operation },
     /// Prints the response to a `curl` request that lists keys.
-    Listed(CurlAnswer),
+    Listed(ApiResponse),
     /// Reports a malformed `curl` request.
-    BadCurl(CurlAnswer),
+    BadCurl(ApiResponse),
     /// Advances the run to the time `at`, and to exactly this event count if one is given.
     PassTo { at: Time, events: Option<u64> },
     /// Waits for a duration or a condition.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use kvorum_api::ApiResponse;
 use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::Revision;
@@ -16,7 +17,6 @@ use super::event_json::{self, Event};
 use super::interpreter::{Interpreter, Step};
 use crate::checks::expect::UnmetExpectation;
 use crate::checks::wait::{PendingWait, WaitTimeout};
-use crate::http::http_answer;
 use crate::recording::replay::{has_event_by, rest};
 use crate::recording::{Instant, Recording, TimedAction};
 use crate::syntax::aliases::AliasError;
@@ -242,11 +242,13 @@ impl Runner {
             Step::Curl { action, operation } => {
                 if let Some(request) = self.apply(line, &action)? {
                     let (answer, revision) = self.wait_for_answer(line, request)?;
-                    self.print(http_answer(&operation, &answer, revision).lines());
+                    self.print(ApiResponse::of(&operation, &answer, revision).into_lines());
                 }
             }
-            Step::Listed(answer) => self.print(answer.lines()),
-            Step::BadCurl(answer) => return Err(Failure::BadRequest { line, body: answer.body }),
+            Step::Listed(answer) => self.print(answer.into_lines()),
+            Step::BadCurl(answer) => {
+                return Err(Failure::BadRequest { line, body: answer.into_text() });
+            }
             Step::PassTo { at, events } => self.advance_to(line, at, events)?,
             Step::Wait(wait) => self.wait(line, &PendingWait::new(wait, self.now()))?,
             Step::Check(expect) => expect

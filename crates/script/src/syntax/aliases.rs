@@ -13,7 +13,7 @@ use winnow::prelude::ModalResult;
 
 use super::parse::words::{Input, ParserState, Words, expected, skip_keyword};
 use super::parse::{command, requests};
-use crate::http::Curl;
+use crate::curl::Curl;
 use crate::syntax::Command;
 
 /// How the parser resolves aliases.

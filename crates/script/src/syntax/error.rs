@@ -2,13 +2,13 @@
 
 use std::fmt;
 
+use kvorum_api::closest_spelling;
 use kvorum_determinism::text::shortened;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
 use super::parse::is_valid_line;
 use super::parse::logs::{self, REACHABLE_LOGS};
 use super::parse::requests::WITHOUT_ONCE;
-use crate::spelling::closest_spelling;
 
 /// An error message shortens any word that is longer than this.
 const MAX_WORD_CHARS: usize = 40;

@@ -21,7 +21,7 @@ use kvorum_sim::cluster::{Action, ActorAction, ActorName, ClusterConfig, Operati
 use self::aliases::UnresolvedCommand;
 use self::parse::parse_script;
 use self::question::Question;
-use crate::http::Curl;
+use crate::curl::Curl;
 
 /// A command of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]

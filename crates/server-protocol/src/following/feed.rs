@@ -223,7 +223,7 @@ fn parse_allowed_action(line: &str, playground: &Playground) -> Result<Action, S
         if let Operation::Write(command) = operation {
             *command = command.clone().with_real_ttls();
         }
-        check_capacity(playground.cluster(), operation).map_err(|answer| answer.body)?;
+        check_capacity(playground.cluster(), operation).map_err(|response| response.into_text())?;
     }
     Ok(action)
 }

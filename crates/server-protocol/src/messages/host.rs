@@ -1,12 +1,11 @@
 //! The messages sent over `/hub/page`, between the server and a tab that can host the live run or
 //! follow a store.
 
-use kvorum_script::{CurlAnswer, RealClient};
+use kvorum_api::{ApiResponse, LiveRequest, RealClient};
 use serde::{Deserialize, Serialize};
 
 use crate::class::{Command, HostView};
 use crate::following::{FromFollower, ToFollower};
-use crate::requests::LiveRequest;
 use crate::run::update::{Position, RunUpdate};
 
 /// A message from a tab to the server.
@@ -28,7 +27,7 @@ pub enum FromPage {
     /// A command from the host for its class.
     Class(Command),
     /// The response to a request that the server forwarded.
-    Answer { ticket: u64, response: CurlAnswer },
+    Answer { ticket: u64, response: ApiResponse },
     /// The request arrived after the tab had left the run, so it wasn't executed.
     Declined { ticket: u64 },
     /// The tab has stopped hosting the live run. The server continues from the last position.

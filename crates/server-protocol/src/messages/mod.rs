@@ -102,11 +102,11 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8], max: usize) -> Result<T, MessageE
 
 #[cfg(test)]
 mod tests {
+    use kvorum_api::{LiveRequest, Route};
     use kvorum_raft::NodeId;
-    use kvorum_script::Route;
 
     use super::*;
-    use crate::{FromServer, LiveRequest};
+    use crate::FromServer;
 
     fn get_request() -> FromServer {
         let route = Route::parse_with_query("get?key=color").unwrap();

@@ -1,7 +1,7 @@
 //! The messages between the server and a participant in a class. The server accepts no others from
 //! participants, so all they can do is send requests to the cluster and answer questions.
 
-use kvorum_script::RealClient;
+use kvorum_api::RealClient;
 use serde::{Deserialize, Serialize};
 
 use crate::class::ClassView;

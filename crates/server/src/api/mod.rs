@@ -1,4 +1,4 @@
-//! Serves the key-value store's HTTP API, which is defined in `crates/script/src/http`.
+//! Serves the key-value store's HTTP API, which is defined in `crates/api`.
 //!
 //! The handler reads each request, passes its [`Route`] to the cluster, and sends the response.
 
@@ -8,15 +8,17 @@ mod reply;
 mod request;
 mod watch;
 
+use std::sync::Arc;
+
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use axum::{Extension, Router};
+use kvorum_api::{Listing, Route};
 use kvorum_raft::Index;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{Listing, Route};
 
 pub(crate) use self::real_clients::RealClients;
 pub(crate) use self::reply::Reply;
@@ -28,7 +30,7 @@ const JSON_CONTENT_TYPE: &str = "application/json; charset=utf-8";
 const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 const DUMP_CONTENT_TYPE: &str = "application/x-ndjson; charset=utf-8";
 
-/// [`kvorum_script::CurlAnswer::REVISION_HEADER`], in the lowercase that hyper requires.
+/// `Kvorum-Revision`, in the lowercase that hyper requires.
 const REVISION_HEADER: HeaderName = HeaderName::from_static("kvorum-revision");
 
 pub(crate) fn is_api_path(path: &str) -> bool {
@@ -67,15 +69,17 @@ pub(crate) fn routes<S: Store>(store: S, real_clients: RealClients) -> Router {
             .route(&format!("/{path}"), any(handle_request::<S>))
             .route(&format!("/{path}/"), any(handle_request::<S>));
     }
-    router.with_state((store, real_clients))
+    // Each middleware layer clones the state for every request.
+    router.with_state(Arc::new((store, real_clients)))
 }
 
 /// Parses an API request, passes it to the store, and builds the HTTP response.
 async fn handle_request<S: Store>(
-    State((store, real_clients)): State<(S, RealClients)>,
+    State(state): State<Arc<(S, RealClients)>>,
     Extension(watch_gate): Extension<WatchGate>,
     request: Request,
 ) -> Response {
+    let (store, real_clients) = &*state;
     let path = request.uri().path().trim_matches('/').to_string();
     let ParsedRequest { route, client_name } = match parse_request(&path, request).await {
         Ok(parsed) => parsed,
@@ -88,7 +92,7 @@ async fn handle_request<S: Store>(
     let respond = async {
         match &client_name {
             // Boxing keeps this future small for the requests that have no name.
-            Some(name) => Box::pin(real_clients.respond(&store, name, route)).await,
+            Some(name) => Box::pin(real_clients.respond(store, name, route)).await,
             None => store.respond(route).await,
         }
     };
@@ -99,7 +103,7 @@ async fn handle_request<S: Store>(
 /// Adds the headers to a response. `success_type` is its content type if the request succeeded.
 fn http_response(path: &str, reply: Reply, success_type: &'static str) -> Response {
     let head = reply.head();
-    let status = StatusCode::from_u16(head.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let status = StatusCode::from_u16(head.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let revision = head.revision;
 
     let content_type = match status {

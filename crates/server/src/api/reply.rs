@@ -15,8 +15,8 @@ use std::task::{Context, Poll, ready};
 
 use axum::body::{Body, Bytes, HttpBody};
 use hyper::body::Frame;
+use kvorum_api::{ApiResponse, Listing, ListingCursor, ListingPart};
 use kvorum_raft::store::Store;
-use kvorum_script::{CurlAnswer, Listing, ListingCursor, ListingPart};
 use tokio::sync::oneshot;
 
 /// A part ends once it has at least this size. A shorter response is sent in one piece.
@@ -25,13 +25,13 @@ const PART_BYTES: usize = 16_000;
 /// A response on its way to a client. Cloning a long one doesn't copy its body.
 #[derive(Clone)]
 pub(crate) enum Reply {
-    Whole(CurlAnswer),
-    Shared(Arc<CurlAnswer>),
+    Whole(ApiResponse),
+    Shared(Arc<ApiResponse>),
     Listing(LongListing),
 }
 
-impl From<CurlAnswer> for Reply {
-    fn from(answer: CurlAnswer) -> Self {
+impl From<ApiResponse> for Reply {
+    fn from(answer: ApiResponse) -> Self {
         Self::Whole(answer)
     }
 }
@@ -40,7 +40,7 @@ impl Reply {
     pub(crate) fn listing(listing: Listing, store: &Store) -> Self {
         let first = listing.part_of_store(store, None, PART_BYTES);
         if first.next.is_none() {
-            return CurlAnswer::listed(first.text).into();
+            return ApiResponse::listed(first.text).into();
         }
 
         let source = Source { listing, store: store.clone(), parts: Mutex::default() };
@@ -48,16 +48,16 @@ impl Reply {
     }
 
     /// The response, except for the body of a long listing.
-    pub(crate) fn head(&self) -> Cow<'_, CurlAnswer> {
+    pub(crate) fn head(&self) -> Cow<'_, ApiResponse> {
         match self {
             Self::Whole(answer) => Cow::Borrowed(answer),
             Self::Shared(answer) => Cow::Borrowed(answer),
-            Self::Listing(_) => Cow::Owned(CurlAnswer::listed(String::new())),
+            Self::Listing(_) => Cow::Owned(ApiResponse::listed(String::new())),
         }
     }
 
     /// Puts the whole response in memory, for a client that doesn't use HTTP.
-    pub(crate) fn into_answer(self) -> CurlAnswer {
+    pub(crate) fn into_answer(self) -> ApiResponse {
         match self {
             Self::Whole(answer) => answer,
             Self::Shared(answer) => Arc::unwrap_or_clone(answer),
@@ -70,12 +70,12 @@ impl Reply {
     pub(super) fn into_body(self) -> Body {
         match self {
             Self::Listing(listing) => PacedBody::of(listing.into_chunks()),
-            Self::Shared(answer) if answer.body.len() >= PART_BYTES => {
-                let text = Bytes::from_owner(SharedText(answer, |answer| &answer.body));
+            Self::Shared(answer) if answer.formatted_text().len() >= PART_BYTES => {
+                let text = Bytes::from_owner(SharedText(answer, ApiResponse::formatted_text));
                 PacedBody::of([text, Bytes::from_static(b"\n")].into_iter())
             }
             Self::Whole(_) | Self::Shared(_) => {
-                let mut text = self.into_answer().body;
+                let mut text = self.into_answer().into_text();
                 if !text.is_empty() {
                     text.push('\n');
                 }
@@ -203,8 +203,8 @@ impl<I: Iterator<Item = Bytes> + Unpin> HttpBody for PacedBody<I> {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_api::Route;
     use kvorum_raft::store::{Key, Stored, Value, with_entries};
-    use kvorum_script::Route;
 
     use super::*;
 
@@ -245,7 +245,7 @@ mod tests {
             for store in [0, PART_BYTES / 2, PART_BYTES].map(store_with_values_of) {
                 let text = text_of(Reply::listing(listing.clone(), &store)).await;
 
-                assert!(text == listing.of_store(&store).body + "\n", "{request}");
+                assert!(text == listing.of_store(&store).into_text() + "\n", "{request}");
             }
         }
     }

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use kvorum_script::CurlAnswer;
+use kvorum_api::ApiResponse;
 use tokio::sync::{Semaphore, watch};
 
 use super::Reply;
@@ -31,17 +31,14 @@ impl WatchGate {
     pub(super) async fn wait_for(&self, response: impl Future<Output = Reply>) -> Reply {
         let Shared { limit, places, stopping } = &*self.0;
         let Ok(_place) = places.try_acquire() else {
-            return CurlAnswer::unavailable(format!(
-                "the server has reached its limit of {limit} watches; try again later"
-            ))
-            .into();
+            return ApiResponse::too_many_watches(*limit).into();
         };
 
         let mut stopping = stopping.clone();
         tokio::select! {
             response = response => response,
             _ = stopping.changed() => {
-                CurlAnswer::unavailable("the server is shutting down".to_string()).into()
+                ApiResponse::unavailable("the server is shutting down".to_string()).into()
             }
         }
     }

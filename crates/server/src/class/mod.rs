@@ -7,10 +7,10 @@ pub(crate) mod broadcast;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use kvorum_api::{ApiResponse, LiveRequest};
 use kvorum_raft::store::ClientId;
-use kvorum_script::CurlAnswer;
 use kvorum_server_protocol::{
-    ClassQuestion, ClassView, Command, HostView, LIMITS, LiveRequest, Person, RequestPolicy, tidy,
+    ClassQuestion, ClassView, Command, HostView, LIMITS, Person, RequestPolicy, tidy,
 };
 use serde::{Deserialize, Serialize};
 
@@ -75,7 +75,7 @@ impl Member {
     }
 
     /// Records that the participant is sending a request, unless the host's policy forbids one now.
-    fn throttle(&mut self, policy: RequestPolicy) -> Result<(), CurlAnswer> {
+    fn throttle(&mut self, policy: RequestPolicy) -> Result<(), ApiResponse> {
         let min_interval = match policy {
             RequestPolicy::Freely => Duration::ZERO,
             RequestPolicy::Slowly => Duration::from_secs(RequestPolicy::REST_SECS),
@@ -98,8 +98,8 @@ impl Member {
     }
 }
 
-fn forbidden(reason: &str) -> CurlAnswer {
-    CurlAnswer::new(403, reason.to_string())
+fn forbidden(reason: &str) -> ApiResponse {
+    ApiResponse::error(403, reason.to_string())
 }
 
 /// Returns the microseconds since the Unix epoch, which no earlier class on this computer shares.
@@ -242,7 +242,7 @@ impl Class {
         &mut self,
         id: &str,
         request: LiveRequest,
-    ) -> Result<LiveRequest, CurlAnswer> {
+    ) -> Result<LiveRequest, ApiResponse> {
         let policy = self.request_policy;
         let Some(member) = self.member_mut(id) else {
             return Err(forbidden("this tab hasn't joined the class"));

@@ -1,5 +1,5 @@
 use expect_test::expect;
-use kvorum_script::Route;
+use kvorum_api::Route;
 use kvorum_server_protocol::ClientRequest;
 
 use super::*;
@@ -114,8 +114,9 @@ fn answers_are_hidden_until_they_are_revealed() {
 #[test]
 fn the_host_can_slow_requests_down_or_switch_them_off() {
     let mut class = class_of(&["a"]);
-    let rejection =
-        |class: &mut Class| class.authorize("a", set_request()).err().map(|answer| answer.body);
+    let rejection = |class: &mut Class| {
+        class.authorize("a", set_request()).err().map(|answer| answer.into_text())
+    };
     assert_eq!(rejection(&mut class), None);
     assert_eq!(rejection(&mut class), None);
 

@@ -3,9 +3,10 @@
 
 use std::time::{Duration, Instant};
 
+use kvorum_api::LiveRequest;
 use kvorum_playground::Playground;
 use kvorum_raft::store::ClientId;
-use kvorum_server_protocol::{Extent, FromServer, LIMITS, LiveRequest, RunUpdate, UpdateTracker};
+use kvorum_server_protocol::{Extent, FromServer, LIMITS, RunUpdate, UpdateTracker};
 use tokio::sync::watch;
 
 use super::ToPage;

@@ -6,10 +6,10 @@ use std::sync::mpsc::Sender;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use kvorum_api::{ApiResponse, LiveRequest, Route};
 use kvorum_raft::Index;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{CurlAnswer, Route};
-use kvorum_server_protocol::{FromPage, FromServer, LIMITS, LiveRequest, StoreLocation, WholeRun};
+use kvorum_server_protocol::{FromPage, FromServer, LIMITS, StoreLocation, WholeRun};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
@@ -134,11 +134,11 @@ impl Handle {
         match timeout(time_limit, response).await {
             Ok(Ok(response)) => response,
             Ok(Err(_closed)) => {
-                CurlAnswer::unavailable("the cluster is no longer running".to_string()).into()
+                ApiResponse::unavailable("the cluster is no longer running".to_string()).into()
             }
             Err(_timed_out) => {
                 let seconds = time_limit.as_secs();
-                CurlAnswer::unavailable(format!(
+                ApiResponse::unavailable(format!(
                     "no response within {seconds} seconds, so a write may or may not have \
                      happened"
                 ))

@@ -28,9 +28,9 @@ use crate::simulation::modules::FollowedLab;
 use anyhow::{Context, Result};
 use classroom::Classroom;
 use handle::{JoinOnDrop, Message};
+use kvorum_api::{ApiResponse, LiveRequest};
 use kvorum_raft::Index;
-use kvorum_script::CurlAnswer;
-use kvorum_server_protocol::{FromPage, LiveRequest, StoreLocation};
+use kvorum_server_protocol::{FromPage, StoreLocation};
 use kvorum_sim::program::ENGINE_STACK_BYTES;
 use monitor::Monitor;
 use store::StoreRun;
@@ -231,5 +231,5 @@ fn reply(requester: Requester, response: impl Into<Reply>) {
 
 /// Rejects a request with status 503.
 fn reply_unavailable(requester: Requester, reason: impl Into<String>) {
-    reply(requester, CurlAnswer::unavailable(reason.into()));
+    reply(requester, ApiResponse::unavailable(reason.into()));
 }

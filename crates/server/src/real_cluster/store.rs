@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use kvorum_api::{ApiResponse, ClusterStatus, NodeStatus, ResponseBody, Route};
 use kvorum_process::live::LiveStore;
 use kvorum_raft::Change;
-use kvorum_script::{ClusterStatus, CurlAnswer, NodeStatus, Route};
 use kvorum_server_protocol::LIMITS;
 use kvorum_sim::cluster::Operation;
 use kvorum_trace::cluster::members;
@@ -42,9 +42,9 @@ impl RealStore {
         let is_unknown =
             |node| journal.with_cluster(|cluster| members::member_state(cluster, node).is_none());
         let response = match route {
-            Route::Request(_, Some(via)) if is_unknown(via) => CurlAnswer::unknown_via(via),
+            Route::Request(_, Some(via)) if is_unknown(via) => ApiResponse::unknown_via(via),
             Route::Request(Operation::Change(Change::Remove(node)), _) if is_unknown(node) => {
-                CurlAnswer::unknown_member(node)
+                ApiResponse::unknown_member(node)
             }
             Route::Request(operation, via) => self.cluster.request(operation, via).await,
             Route::AddNode => {
@@ -55,13 +55,12 @@ impl RealStore {
             Route::Watch(watch) => return Reply::Shared(self.cluster.watch(watch).await),
             Route::Cluster => journal.with_cluster(cluster_status),
             Route::Repair => {
-                CurlAnswer::new(501, "/repair only works with the built-in cluster".to_string())
+                ApiResponse::error(501, "/repair only works with the built-in cluster".to_string())
             }
-            Route::SkipRevisions => CurlAnswer::cannot_skip_revisions(),
-            Route::Health => match self.cluster.check_health().await {
-                Ok(()) => CurlAnswer::healthy(None),
-                Err(unhealthy) => unhealthy,
-            },
+            Route::SkipRevisions => ApiResponse::cannot_skip_revisions(),
+            Route::Health => {
+                self.cluster.check_health().await.err().unwrap_or(ApiResponse::healthy(None))
+            }
         };
         response.into()
     }
@@ -72,17 +71,13 @@ impl Store for RealStore {
         // Watchers have their own limit, and a watch should end if its client disconnects.
         if matches!(route, Route::Watch(_)) {
             let Ok(_permit) = self.watch_permits.try_acquire() else {
-                let limit = max_watches();
-                return CurlAnswer::unavailable(format!(
-                    "the server has reached its limit of {limit} watches; try again later"
-                ))
-                .into();
+                return ApiResponse::too_many_watches(max_watches()).into();
             };
             return self.clone().execute(route).await;
         }
 
         let Ok(permit) = Arc::clone(&self.request_permits).try_acquire_owned() else {
-            return CurlAnswer::busy(LIMITS.waiting).into();
+            return ApiResponse::busy(LIMITS.waiting).into();
         };
         // This future is dropped if the client disconnects. A separate task keeps running, so an
         // operation such as adding a node is never left half finished.
@@ -91,12 +86,12 @@ impl Store for RealStore {
             let _permit = permit;
             execution.await
         });
-        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()).into())
+        task.await.unwrap_or_else(|error| ApiResponse::unavailable(error.to_string()).into())
     }
 }
 
 /// Responds to `/cluster` with what we've observed about each node.
-fn cluster_status(observed: &kvorum_trace::Cluster) -> CurlAnswer {
+fn cluster_status(observed: &kvorum_trace::Cluster) -> ApiResponse {
     let nodes = observed.states().map(|(id, state, term)| {
         let health = members::member_state(observed, id).and_then(|member| member.health);
         let problem = health.and_then(|health| health.problem.as_ref().or(health.errors.first()));
@@ -104,14 +99,15 @@ fn cluster_status(observed: &kvorum_trace::Cluster) -> CurlAnswer {
             name: id.to_string(),
             state,
             term,
-            member: health.map(|health| health.name.as_str()),
-            address: health.map(|health| health.url.as_str()),
-            problem: problem.map(String::as_str),
+            member: health.map(|health| health.name.clone()),
+            address: health.map(|health| health.url.clone()),
+            problem: problem.cloned(),
         }
     });
-    CurlAnswer::cluster(&ClusterStatus {
+    let status = ClusterStatus {
         leader: members::leader(observed).map(|leader| leader.to_string()),
         nodes: nodes.collect(),
-        broken: observed.broken(),
-    })
+        broken: observed.broken().into_iter().map(String::from).collect(),
+    };
+    ResponseBody::Cluster(Box::new(status)).into()
 }

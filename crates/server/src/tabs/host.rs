@@ -1,7 +1,7 @@
 //! Relays messages between the live run and a tab that can run the cluster or, in store mode,
 //! follow it.
 
-use kvorum_script::RealClient;
+use kvorum_api::RealClient;
 use kvorum_server_protocol::{FromFollower, FromPage, FromServer, LIMITS, read, write};
 use tokio::sync::{mpsc, watch};
 use tokio::task::spawn_blocking;

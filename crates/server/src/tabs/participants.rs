@@ -6,7 +6,7 @@
 
 use std::time::{Duration, Instant};
 
-use kvorum_script::{CurlAnswer, RealClient};
+use kvorum_api::{ApiResponse, RealClient};
 use kvorum_server_protocol::{
     ClientRequest, ClientRequestError, FromParticipant, LIMITS, ToParticipant,
 };
@@ -193,14 +193,15 @@ impl Participant {
 
         let live_run = self.live_run.clone();
         tokio::spawn(async move {
-            let CurlAnswer { status, body, .. } = match request {
+            let response = match request {
                 Ok(request) => live_run.submit(request.into(), Some(id)).await.into_answer(),
                 Err(error @ ClientRequestError::NamesClient) => {
-                    CurlAnswer::new(403, error.to_string())
+                    ApiResponse::error(403, error.to_string())
                 }
-                Err(error) => CurlAnswer::bad_request(error.to_string()),
+                Err(error) => ApiResponse::bad_request(error.to_string()),
             };
-            response_slot.send(ToParticipant::Answer { status, body });
+            let status = response.status();
+            response_slot.send(ToParticipant::Answer { status, body: response.into_text() });
         });
     }
 

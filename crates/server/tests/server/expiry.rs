@@ -3,8 +3,8 @@
 
 use std::time::{Duration, Instant};
 
+use kvorum_api::{ApiResponse, Route};
 use kvorum_playground::Input;
-use kvorum_script::{CurlAnswer, Route};
 use kvorum_server_protocol::{FromPage, FromServer, OfferedRun};
 use serde_json::json;
 use tempfile::tempdir;
@@ -68,7 +68,7 @@ async fn an_expiry_waits_for_a_renewal_that_the_hosts_tab_is_still_working_on() 
     assert_eq!(request.route, Route::Cluster);
 
     // The key does expire once the renewal has failed.
-    page.send(FromPage::Answer { ticket, response: CurlAnswer::new(503, String::new()) }).await;
+    page.send(FromPage::Answer { ticket, response: ApiResponse::error(503, String::new()) }).await;
     let (_, body) = page.get_while_hosting(server, UNTIL_LOCK_IS_GONE).await;
     assert_eq!(body, "{\"key\":\"lock\",\"value\":null,\"revision\":0}\n");
 }

@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
+use kvorum_api::{RealClient, RequestState};
 use kvorum_raft::Index;
 use kvorum_raft::store::Revision;
-use kvorum_script::{RealClient, RequestState};
 use kvorum_server_protocol::{FromPage, FromServer, LIMITS, OfferedRun, ToParticipant};
 use tempfile::tempdir;
 use test_server::{FollowerTab, HostTab, Participant, http_get};
@@ -46,7 +46,7 @@ async fn a_late_tab_sees_who_holds_a_lock_and_who_waits_for_it() {
 
         drop(watcher);
         let bob = wait_for(&mut tab, "Bob", |bob| bob.watching.is_none()).await;
-        assert_eq!(bob.request_state, RequestState::Failed("disconnected".into()));
+        assert_eq!(bob.request_state, RequestState::Disconnected);
     }
 }
 

@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use expect_test::expect;
+use kvorum_api::ApiResponse;
 use kvorum_playground::Input;
-use kvorum_script::CurlAnswer;
 use kvorum_server::DataFolder;
 use kvorum_server_protocol::{
     Command, FromPage, FromParticipant, FromServer, OfferedRun, Person, ToParticipant,
@@ -128,7 +128,7 @@ async fn a_response_from_a_page_that_has_left_is_ignored() {
     let FromServer::Request { ticket, .. } = page.receive().await else { panic!("no request") };
 
     page.send(FromPage::Leave).await;
-    page.send(FromPage::Answer { ticket, response: CurlAnswer::new(200, String::new()) }).await;
+    page.send(FromPage::Answer { ticket, response: ApiResponse::success() }).await;
     assert_eq!(pending_request.await.unwrap().0, 503);
 }
 

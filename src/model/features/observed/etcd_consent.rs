@@ -1,10 +1,11 @@
 //! Decides which inputs have to be confirmed before they're sent to a live etcd cluster. As with
 //! Kvorum's own store, those are a tab's first change and every delete.
 
+use kvorum_api::action_of;
 use kvorum_playground::Input;
 use kvorum_playground::view::View;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{Command, action_of, parse_script};
+use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 use kvorum_trace::format::System;
 

@@ -5,9 +5,9 @@
 //! server would send to a participant. [`SecondWindow`] knows nothing about the rest of the app. It
 //! returns [`Request`]s, which `model/features/second_window/mod.rs` carries out.
 
+use kvorum_api::RealClient;
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::Playground;
-use kvorum_script::RealClient;
 use kvorum_server_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use std::pin::pin;
 
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::gateway::Gateway;
+use kvorum_playground::gateway::{Call, Gateway};
 use kvorum_playground::{Input, Playground, SavedRun, Speed};
 use kvorum_server_protocol::{
     Extent, FromPage, FromServer, LIMITS, LiveRun, OfferedRun, UpdateTracker, read, write,
@@ -128,10 +128,10 @@ fn run_request(playground: &mut Playground, message: FromServer) -> Option<FromP
     };
 
     let mut gateway = Gateway::default();
-    let mut response = gateway.start_request(ticket, &request.route, request.client, playground);
-    while response.is_none() {
+    let mut finished = gateway.start(Call { request, caller: () }, playground);
+    while finished.is_none() {
         playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
-        response = gateway.take_responses(playground).pop().map(|(_, response)| response);
+        finished = gateway.take_responses(playground).pop();
     }
-    Some(FromPage::Answer { ticket, response: response? })
+    finished.map(|(_, response)| FromPage::Answer { ticket, response })
 }

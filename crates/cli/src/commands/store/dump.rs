@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use axum::http::Method;
+use kvorum_api::{ListedEntry, Listing};
 use kvorum_playground::{Playground, RUN_MARK};
-use kvorum_script::{ListedEntry, Listing};
 use kvorum_server::{DataFolder, ReplayError, Salvage};
 
 use super::client::{StoreClient, block_on};
@@ -99,8 +99,8 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
     }
 
     let response = playground.list(&Listing::Dump);
-    ensure!(response.status == 200, "{source}: {}.", response.body);
-    print_lines(&response.body, output);
+    ensure!(response.is_success(), "{source}: {}.", response.into_text());
+    print_lines(&response.into_text(), output);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, anyhow, bail};
+use kvorum_api::to_ttl;
 use kvorum_raft::store::{Key, Ttl, Value};
-use kvorum_script::to_ttl;
 use kvorum_server_protocol::MAX_STORE_BYTES;
 use serde_json::value::RawValue;
 
@@ -71,7 +71,9 @@ fn parse_line(line: &str) -> Result<(Key, Entry)> {
     let value = Value::new(take_field(&mut fields, "value")?)?;
     let mut ttl = None;
     if fields.contains_key("ttl") {
-        ttl = Some(to_ttl(&take_field(&mut fields, "ttl")?).map_err(|error| anyhow!(error.body))?);
+        ttl = Some(
+            to_ttl(&take_field(&mut fields, "ttl")?).map_err(|error| anyhow!(error.into_text()))?,
+        );
     }
     if let Some(extra_field) = fields.keys().next() {
         bail!("only `key`, `value`, and `ttl` can be stored, not {extra_field:?}");

@@ -1,9 +1,10 @@
 use expect_test::expect;
+use kvorum_api::Listing;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
+use kvorum_script::Question;
 use kvorum_script::recording::RecordingError;
-use kvorum_script::{Listing, Question};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, FaultKind, FaultMix};
 use test_support::sweep;
@@ -145,14 +146,14 @@ fn a_listing_agrees_with_reads_after_a_majority_was_wiped() {
 
     let dump = "{\"key\":\"city\",\"value\":\"Oslo\"}\n{\"key\":\"size\",\"value\":\"3\"}";
     assert!(playground.ever_broken().contains(&Property::Linearizability), "the read got Oslo");
-    assert_eq!(playground.list(&Listing::Dump).body, dump);
+    assert_eq!(playground.list(&Listing::Dump).into_text(), dump);
 
     playground = with_history_dropped(playground);
-    assert_eq!(playground.list(&Listing::Dump).body, dump);
+    assert_eq!(playground.list(&Listing::Dump).into_text(), dump);
 
     // With every disk wiped, nothing is listed.
     run(&mut playground, "kill all\nwipe n1\nwipe n2\nwipe n3\nwipe n4\nwipe n5");
-    assert_eq!(playground.list(&Listing::Dump).body, "");
+    assert_eq!(playground.list(&Listing::Dump).into_text(), "");
 }
 
 #[test]
@@ -217,7 +218,7 @@ fn dropping_history_preserves_settings_and_faults() {
 fn the_data_is_listed_although_no_running_node_has_it() {
     // n2 can't apply its log without a leader to tell it what's committed.
     let playground = with_history_dropped(cluster_after("set city Oslo\nkill all\nrestart n2"));
-    assert_eq!(playground.list(&Listing::Dump).body, r#"{"key":"city","value":"Oslo"}"#);
+    assert_eq!(playground.list(&Listing::Dump).into_text(), r#"{"key":"city","value":"Oslo"}"#);
 }
 
 #[test]

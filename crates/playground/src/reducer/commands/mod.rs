@@ -94,7 +94,7 @@ impl Playground {
                 }
                 return Ok(request_id);
             }
-            Step::Listed(answer) | Step::BadCurl(answer) => self.console.print_curl(&answer),
+            Step::Listed(answer) | Step::BadCurl(answer) => self.console.print_curl(answer),
             Step::Check(expect) => {
                 let last_answer = self.console.last_answer();
                 let outcome = expect.check(&mut self.context.run.playback.run, last_answer);
@@ -193,7 +193,7 @@ impl Playground {
         match step {
             // A single line was already echoed when it was typed.
             Step::Line(_) if script.is_one_line() => {}
-            Step::BadCurl(answer) => return Err(Problem::BadRequest(answer.body)),
+            Step::BadCurl(answer) => return Err(Problem::BadRequest(answer.into_text())),
             Step::Wait(wait) => {
                 let wait = PendingWait::new(wait, now);
                 let last_answer = self.console.last_answer();

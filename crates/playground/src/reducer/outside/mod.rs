@@ -3,9 +3,9 @@
 //! Each one is sent by a named client in the simulation, so it's drawn and checked like any other
 //! request.
 
+use kvorum_api::served_store;
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_raft::store::{ClientId, Command, Outcome, Revision};
-use kvorum_script::served_store;
 use kvorum_sim::cluster::{Answer, Cluster, RequestId, RequestTrace};
 
 use crate::input::Ticket;

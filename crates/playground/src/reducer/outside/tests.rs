@@ -1,6 +1,6 @@
+use kvorum_api::Route;
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::{Outcome, Revision};
-use kvorum_script::Route;
 use kvorum_sim::cluster::Answer;
 
 use super::{OutsideAnswer, Ticket};

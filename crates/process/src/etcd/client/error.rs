@@ -1,7 +1,7 @@
 //! The ways a request to etcd can fail, each with its message and HTTP status.
 
+use kvorum_api::ApiResponse;
 use kvorum_raft::store::{Key, Revision};
-use kvorum_script::CurlAnswer;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::etcd) enum ClientError {
@@ -64,7 +64,7 @@ impl ClientError {
     }
 }
 
-impl From<ClientError> for CurlAnswer {
+impl From<ClientError> for ApiResponse {
     fn from(error: ClientError) -> Self {
         let status = match error {
             ClientError::Permanent(key, revision) => {
@@ -76,6 +76,6 @@ impl From<ClientError> for CurlAnswer {
             ClientError::Full(_) => 507,
             _ => 503,
         };
-        Self::new(status, error.to_string())
+        Self::error(status, error.to_string())
     }
 }

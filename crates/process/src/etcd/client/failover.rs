@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
+use kvorum_api::ApiResponse;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Command;
-use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Consistency, Operation};
 use kvorum_trace::cluster::members;
 use serde_json::{Value, json};
@@ -179,7 +179,7 @@ impl Client {
 
     /// Checks the cluster for `/health`. This gives up sooner than a normal request does, because a
     /// load balancer is waiting for the result.
-    pub(in crate::etcd) async fn check_health(&self) -> Result<(), CurlAnswer> {
+    pub(in crate::etcd) async fn check_health(&self) -> Result<(), ApiResponse> {
         let check = self.with_failover(Access::Read, |target| async move {
             self.check_majority(&target).await?;
             self.check_alarms(&target).await
@@ -187,7 +187,7 @@ impl Client {
         match timeout(self.timeout / 5, check).await {
             Ok(result) => Ok(result?),
             Err(_) => {
-                Err(CurlAnswer::unavailable("no leader with a majority can be reached".into()))
+                Err(ApiResponse::unavailable("no leader with a majority can be reached".into()))
             }
         }
     }

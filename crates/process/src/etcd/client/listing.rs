@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_api::{ApiResponse, ListedEntry, Listing};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::Revision;
-use kvorum_script::{CurlAnswer, ListedEntry, Listing};
 use serde_json::{Value, json};
 
 use super::own_lease::OwnLease;
@@ -27,7 +27,10 @@ const MAX_BYTES: usize = 200_000_000;
 
 impl Client {
     /// Responds to `/keys` or `/dump`, holding off our own compactions in the meantime.
-    pub(in crate::etcd) async fn list(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
+    pub(in crate::etcd) async fn list(
+        &self,
+        listing: &Listing,
+    ) -> Result<ApiResponse, ClientError> {
         let _guard = self.compaction_lock.read().await;
         match self.list_once(listing).await {
             Ok((response, leases)) => {
@@ -46,7 +49,7 @@ impl Client {
     async fn list_once(
         &self,
         listing: &Listing,
-    ) -> Result<(CurlAnswer, Vec<OwnLease>), ClientError> {
+    ) -> Result<(ApiResponse, Vec<OwnLease>), ClientError> {
         let mut reader =
             RevisionReader { client: self, revision: 0, bytes_read: 0, leases: Vec::new() };
         let entries = match listing {

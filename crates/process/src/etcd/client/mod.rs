@@ -23,9 +23,9 @@ mod watches;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kvorum_api::ApiResponse;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Consistency, Operation};
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::format::TraceAnswer;
@@ -77,7 +77,7 @@ impl Client {
         &self,
         mut operation: Operation,
         via: Option<NodeId>,
-    ) -> CurlAnswer {
+    ) -> ApiResponse {
         // etcd has only stale and linearizable reads. A linearizable read provides the guarantees
         // of all the levels in between.
         if let Operation::Read { consistency, .. } = &mut operation

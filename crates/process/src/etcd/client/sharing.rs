@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use kvorum_script::CurlAnswer;
+use kvorum_api::ApiResponse;
 use tokio::sync::Mutex as AsyncMutex;
 
 use super::ClientError;
@@ -95,10 +95,10 @@ impl<T> Drop for Place<'_, T> {
 /// The long responses that some watcher hasn't finished receiving. A response's name says what was
 /// read and at which revision, so it determines the contents.
 #[derive(Default)]
-pub(super) struct UnsentResponses(Mutex<BTreeMap<String, Weak<CurlAnswer>>>);
+pub(super) struct UnsentResponses(Mutex<BTreeMap<String, Weak<ApiResponse>>>);
 
 impl UnsentResponses {
-    pub(super) fn get(&self, name: &str) -> Option<Arc<CurlAnswer>> {
+    pub(super) fn get(&self, name: &str) -> Option<Arc<ApiResponse>> {
         lock(&self.0).get(name)?.upgrade()
     }
 
@@ -106,21 +106,20 @@ impl UnsentResponses {
     pub(super) fn share(
         &self,
         name: String,
-        mut response: CurlAnswer,
-    ) -> Result<Arc<CurlAnswer>, ClientError> {
-        if response.body.len() < MIN_TRACKED_BYTES {
+        response: ApiResponse,
+    ) -> Result<Arc<ApiResponse>, ClientError> {
+        if response.formatted_text().len() < MIN_TRACKED_BYTES {
             return Ok(Arc::new(response));
         }
 
         let mut unsent = lock(&self.0);
         unsent.retain(|_, other| other.strong_count() > 0);
         let others = unsent.values().filter_map(Weak::upgrade);
-        let unsent_bytes: usize = others.map(|other| other.body.len()).sum();
-        if unsent_bytes > 0 && unsent_bytes + response.body.len() > MAX_UNSENT_BYTES {
+        let unsent_bytes: usize = others.map(|other| other.formatted_text().len()).sum();
+        if unsent_bytes > 0 && unsent_bytes + response.formatted_text().len() > MAX_UNSENT_BYTES {
             return Err(ClientError::TooManyWatchers);
         }
 
-        response.body.shrink_to_fit();
         let response = Arc::new(response);
         unsent.insert(name, Arc::downgrade(&response));
         Ok(response)
@@ -134,6 +133,7 @@ mod tests {
 
     use futures_util::FutureExt;
     use futures_util::future::join_all;
+    use kvorum_api::ResponseBody;
     use tokio::task::yield_now;
 
     use super::*;
@@ -167,8 +167,8 @@ mod tests {
         assert!(lock(&reads.queues).is_empty());
     }
 
-    fn response_of(bytes: usize) -> CurlAnswer {
-        CurlAnswer::new(200, String::from_utf8(vec![0; bytes]).unwrap())
+    fn response_of(bytes: usize) -> ApiResponse {
+        ResponseBody::Formatted(String::from_utf8(vec![0; bytes]).unwrap().into()).into()
     }
 
     #[test]

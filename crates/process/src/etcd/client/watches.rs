@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kvorum_api::{ApiResponse, Watch, WatchTarget, WatchedPrefix};
 use kvorum_determinism::time::Duration as Wait;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Key, Revision};
-use kvorum_script::{CurlAnswer, Watch, WatchTarget, WatchedPrefix};
 use serde_json::Value;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -28,7 +28,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 pub(super) struct Watchers {
     turns: Semaphore,
     reads: SharedReads<Result<(Arc<Value>, Target), ClientError>>,
-    listings: SharedReads<Result<Arc<CurlAnswer>, ClientError>>,
+    listings: SharedReads<Result<Arc<ApiResponse>, ClientError>>,
     responses: UnsentResponses,
 }
 
@@ -44,7 +44,7 @@ impl Default for Watchers {
 }
 
 impl Client {
-    pub(in crate::etcd) async fn watch(&self, watch: Watch) -> Arc<CurlAnswer> {
+    pub(in crate::etcd) async fn watch(&self, watch: Watch) -> Arc<ApiResponse> {
         let Watch { target, seen, wait } = watch;
         let result = match target {
             WatchTarget::Key(key) => {
@@ -56,14 +56,14 @@ impl Client {
         result.unwrap_or_else(|error| Arc::new(error.into()))
     }
 
-    fn respond_with_key(&self, key: &Key, pair: Pair<'_>) -> Result<Arc<CurlAnswer>, ClientError> {
+    fn respond_with_key(&self, key: &Key, pair: Pair<'_>) -> Result<Arc<ApiResponse>, ClientError> {
         let name = format!("{key:?} at {}", pair.revision());
         if let Some(response) = self.watchers.responses.get(&name) {
             return Ok(response);
         }
 
         let value = pair.recorded_value()?;
-        let response = CurlAnswer::watched_key(key, value.as_deref(), pair.revision());
+        let response = ApiResponse::watched_key(key, value.as_deref(), pair.revision());
         self.watchers.responses.share(name, response)
     }
 
@@ -97,7 +97,7 @@ impl Client {
         prefix: &WatchedPrefix,
         seen: Option<Revision>,
         wait: Wait,
-    ) -> Result<Arc<CurlAnswer>, ClientError> {
+    ) -> Result<Arc<ApiResponse>, ClientError> {
         let deadline = deadline_after(wait);
         let range = range_under(&prefix.text);
 
@@ -117,7 +117,7 @@ impl Client {
     async fn list_for_watchers(
         &self,
         prefix: &WatchedPrefix,
-    ) -> Result<Arc<CurlAnswer>, ClientError> {
+    ) -> Result<Arc<ApiResponse>, ClientError> {
         let (current, _) =
             self.read_for_watcher(&start_of(&range_under(&prefix.text)), None).await?;
         let name = format!("{prefix:?} at {}", store_revision(&current));

@@ -1,5 +1,6 @@
 //! Parses `client NAME ...`, which acts on one of the clients that have a name and run routines.
 
+use kvorum_api::numbers::read_duration;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::Ttl;
 use kvorum_sim::cluster::{Action, ActorAction, ActorName, LockedWrite, Reach, Routine};
@@ -8,7 +9,6 @@ use winnow::prelude::ModalResult;
 use super::action_command;
 use super::values::{key, node, time, value};
 use super::words::{Input, at_end, choice, optional_clause, skip_keyword, word};
-use crate::numbers::read_duration;
 use crate::syntax::grammar::ParseFn;
 use crate::syntax::{ActorCondition, Command, Expect};
 

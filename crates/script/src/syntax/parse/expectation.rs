@@ -1,5 +1,6 @@
 //! Parses `wait` and `expect`.
 
+use kvorum_api::numbers::read_duration;
 use kvorum_sim::check::{Metric, Property};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
@@ -12,7 +13,6 @@ use super::words::{
     Input, bare_word, choice, expected, next_is_any_of, require_keyword, skip_keyword, skip_space,
     word,
 };
-use crate::numbers::read_duration;
 use crate::syntax::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait};
 
 /// Parses the words after `wait`, which are either a time or a condition with an optional limit.

@@ -1,5 +1,7 @@
 //! Parses client requests, such as `set`, `txn`, `as CLIENT`, and `curl`.
 
+use kvorum_api::numbers::read_duration;
+use kvorum_api::{ApiResponse, Route};
 use kvorum_raft::store::{
     ClientId, Condition, Expected, Expiry, KeyChange, Revision, Ttl, TtlClock, Txn, TxnError,
 };
@@ -14,8 +16,7 @@ use super::words::{
     Input, choice, expected, optional_clause, quantity, require_keyword, skip_keyword, skip_space,
     word,
 };
-use crate::http::{Curl, CurlAnswer, Route, parse_url};
-use crate::numbers::read_duration;
+use crate::curl::{Curl, parse_url};
 use crate::syntax::{Command, Sender};
 
 pub(crate) struct ParsedRequest {
@@ -232,7 +233,7 @@ pub(crate) fn curl(input: Input<'_, '_>) -> ModalResult<Command> {
 
 /// Parses the words after `curl`. A request that the store would reject isn't a syntax error, so
 /// the inner `Err` holds the response to it.
-pub(crate) fn route(input: Input<'_, '_>) -> ModalResult<Result<Route, CurlAnswer>> {
+pub(crate) fn route(input: Input<'_, '_>) -> ModalResult<Result<Route, ApiResponse>> {
     let method = optional_clause(input, "-X", |input| {
         let methods = ["GET", "POST", "DELETE"].map(|method| (method, method));
         choice(input, "`GET`, `POST` or `DELETE`", methods)

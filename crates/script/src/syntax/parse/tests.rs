@@ -1,10 +1,10 @@
 use expect_test::{Expect, expect};
+use kvorum_api::numbers::read_duration;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{self, Key, Value};
 use kvorum_sim::cluster::{Operation, YOU};
 
 use super::*;
-use crate::numbers::read_duration;
 use crate::{AliasError, Wait};
 
 #[test]

@@ -4,6 +4,7 @@
 
 use std::str::FromStr;
 
+use kvorum_api::numbers::{MAX_DURATION_MICROS, read_decimal, read_duration, read_micros};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Key, Value};
@@ -13,7 +14,6 @@ use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
 use super::words::{Input, at_end, expected, next_is_any_of, quantity, word};
-use crate::numbers::{MAX_DURATION_MICROS, read_decimal, read_duration, read_micros};
 use crate::syntax::Sender;
 use crate::syntax::aliases::leader_alias;
 

@@ -5,9 +5,9 @@
 
 use std::collections::VecDeque;
 
+use kvorum_api::served_store;
 use kvorum_raft::Index;
 use kvorum_raft::store::{Key, Revision, Store};
-use kvorum_script::served_store;
 use kvorum_sim::cluster::Cluster;
 
 /// A watcher only has to bridge the time between one response and its next request.

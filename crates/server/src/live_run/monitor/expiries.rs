@@ -3,11 +3,10 @@
 //! An expiry is an ordinary request, so it's recorded, and a run replays without this timer. Only
 //! one is in progress at a time, which lets other requests in between when many keys are due.
 
+use kvorum_api::{LiveRequest, Route};
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::Term;
 use kvorum_raft::store::{ClientId, Command, ExpiryTimer, Store, TtlClock};
-use kvorum_script::Route;
-use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::Operation;
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};

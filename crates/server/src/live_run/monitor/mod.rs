@@ -14,9 +14,8 @@ mod watchers;
 
 use std::time::Duration;
 
+use kvorum_api::{ApiResponse, LiveRequest, Watch};
 use kvorum_raft::store::Store;
-use kvorum_script::{CurlAnswer, Watch};
-use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::Cluster;
 
 use self::changes::RecentChanges;
@@ -67,7 +66,7 @@ impl Monitor {
         !self.new_watches.is_empty()
     }
 
-    pub(super) fn reject_new_watches(&mut self, response: &CurlAnswer) {
+    pub(super) fn reject_new_watches(&mut self, response: &ApiResponse) {
         for (_, requester) in self.new_watches.drain(..) {
             reply(requester, response.clone());
         }

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kvorum_api::WatchTarget;
 use kvorum_raft::store::Store;
-use kvorum_script::WatchTarget;
 
 use crate::api::Reply;
 use crate::live_run::{Requester, reply};

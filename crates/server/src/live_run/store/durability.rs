@@ -13,11 +13,11 @@
 //! separately, without putting any requests at risk. A run can't grow forever, though. Reads are
 //! kept out of an overdue run, and once writes have filled it, they have to wait for that record.
 
+use kvorum_api::{ApiResponse, Route, served_store};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::Playground;
 use kvorum_raft::Index;
 use kvorum_raft::store::{Key, Revision, Store};
-use kvorum_script::{CurlAnswer, Route, http_answer, served_store};
 use kvorum_server_protocol::{Extent, Feed, RunChange, UpdateTracker};
 use kvorum_sim::cluster::{Answer, Operation};
 
@@ -163,13 +163,13 @@ impl StoreRun {
 
     /// The response to a request whose result couldn't be synced. A read falls back on the data
     /// that's on disk. A write's outcome is unknown, because a later sync may still save it.
-    fn answer_after_failed_sync(&mut self, route: &Route, error: &DataError) -> CurlAnswer {
+    fn answer_after_failed_sync(&mut self, route: &Route, error: &DataError) -> ApiResponse {
         if *route == Route::Health {
-            return CurlAnswer::unavailable(error.to_string());
+            return ApiResponse::unavailable(error.to_string());
         }
 
         self.read_from_disk(route).unwrap_or_else(|| {
-            CurlAnswer::unavailable(format!("{error} A write may or may not have happened."))
+            ApiResponse::unavailable(format!("{error} A write may or may not have happened."))
         })
     }
 
@@ -330,7 +330,7 @@ impl StoreRun {
 
     /// While the next run is overdue, looks up a key directly in the store, so that reads can't use
     /// up the room that the run has left. Returns `None` at other times and for other requests.
-    pub(super) fn read_if_run_is_overdue(&mut self, route: &Route) -> Option<CurlAnswer> {
+    pub(super) fn read_if_run_is_overdue(&mut self, route: &Route) -> Option<ApiResponse> {
         if !self.durability.is_next_run_postponed() || !Feed::is_run_complete(&self.playground) {
             return None;
         }
@@ -343,11 +343,11 @@ impl StoreRun {
 
     /// Responds to a request without involving the cluster if the last sync failed. Returns `None`
     /// if the disk is healthy or has just recovered, so the request can proceed as usual.
-    pub(super) fn answer_if_disk_failing(&mut self, route: &Route) -> Option<CurlAnswer> {
+    pub(super) fn answer_if_disk_failing(&mut self, route: &Route) -> Option<ApiResponse> {
         let sync_error = self.data.as_ref()?.sync_error()?;
 
         if *route == Route::Health {
-            return Some(CurlAnswer::unavailable(sync_error.to_string()));
+            return Some(ApiResponse::unavailable(sync_error.to_string()));
         }
         if let Some(answer) = self.read_from_disk(route) {
             return Some(answer);
@@ -357,13 +357,13 @@ impl StoreRun {
         // the client be sure that it didn't happen.
         match self.sync() {
             Ok(()) => None,
-            Err(error) => Some(CurlAnswer::unavailable(error.to_string())),
+            Err(error) => Some(ApiResponse::unavailable(error.to_string())),
         }
     }
 
     /// Serves a read from the data that's on disk, ignoring any unsynced writes. Returns `None` if
     /// the request isn't a read or that data can't be used.
-    fn read_from_disk(&mut self, route: &Route) -> Option<CurlAnswer> {
+    fn read_from_disk(&mut self, route: &Route) -> Option<ApiResponse> {
         match route {
             Route::List(listing) => Some(self.cluster_on_disk()?.list(listing)),
             Route::Request(read @ Operation::Read { key, .. }, _) => {
@@ -416,9 +416,9 @@ fn line_bytes(route: &Route) -> usize {
 }
 
 /// Reads a key's latest committed value, without sending the cluster a request.
-fn look_up(playground: &Playground, read: &Operation, key: &Key) -> CurlAnswer {
+fn look_up(playground: &Playground, read: &Operation, key: &Key) -> ApiResponse {
     let stored = served_store(playground.cluster()).and_then(|(_, store)| store.stored(key));
     let value = stored.map(|stored| stored.value.clone());
     let revision = stored.map_or(Revision::MISSING, |stored| stored.revision);
-    http_answer(read, &Answer::Value(value), Some(revision))
+    ApiResponse::of(read, &Answer::Value(value), Some(revision))
 }

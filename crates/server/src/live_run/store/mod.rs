@@ -17,11 +17,12 @@ mod tests;
 mod watching;
 
 use durability::Durability;
+use kvorum_api::LiveRequest;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::gateway::repair_advice;
 use kvorum_playground::{Input, Playground, Problem, SavedRun};
 use kvorum_raft::Index;
-use kvorum_server_protocol::{Feed, FromPage, LiveRequest, Replacement, is_untouched};
+use kvorum_server_protocol::{Feed, FromPage, Replacement, is_untouched};
 use pages::Pages;
 use presenter::Presenter;
 use requests::Requests;

@@ -3,10 +3,9 @@
 //! While that tab is showing a lesson or a copy of the store, the students' requests are forwarded
 //! to it. Other clients keep using the store.
 
-use std::collections::BTreeMap;
-
-use kvorum_script::CurlAnswer;
-use kvorum_server_protocol::{FromPage, FromServer, LiveRequest};
+use kvorum_api::{ApiResponse, LiveRequest};
+use kvorum_playground::gateway::{Call, Gateway};
+use kvorum_server_protocol::{FromPage, FromServer};
 
 use super::StoreRun;
 use crate::live_run::handle::send_to_page;
@@ -17,34 +16,31 @@ const HOST_LEFT: &str = "the host has left the cluster that this request was mea
 pub(super) struct Presenter {
     pub(super) page: PageId,
     pub(super) sender: ToPage,
-    /// The students who are waiting for the tab to respond, by the ticket number of their request.
-    forwarded: BTreeMap<u64, Requester>,
-    last_ticket: u64,
+    /// The students' requests that the tab is working on.
+    forwarded: Gateway<Requester>,
 }
 
 impl Presenter {
     fn new(page: PageId, sender: ToPage) -> Self {
-        Self { page, sender, forwarded: BTreeMap::new(), last_ticket: 0 }
+        Self { page, sender, forwarded: Gateway::default() }
     }
 
     /// Sends a student's request to the teacher's tab, which will respond with the same ticket.
     pub(super) fn forward(&mut self, request: LiveRequest, requester: Requester) {
         // Forget requests that have timed out, since the tab may never respond to them.
-        self.forwarded.retain(|_, requester| !requester.is_closed());
+        self.forwarded.forget(Requester::is_closed);
 
-        self.last_ticket += 1;
-        let ticket = self.last_ticket;
-        if self.sender.try_send(FromServer::Request { ticket, request }.into()).is_ok() {
-            self.forwarded.insert(ticket, requester);
-        } else {
-            reply_unavailable(requester, "the host's tab can't keep up with the requests");
-        }
+        let Ok(slot) = self.sender.try_reserve() else {
+            return reply_unavailable(requester, "the host's tab can't keep up with the requests");
+        };
+        let ticket = self.forwarded.track(Call { request: request.clone(), caller: requester });
+        slot.send(FromServer::Request { ticket, request }.into());
     }
 
     /// Passes the tab's response on to the student who sent the request, if they're still waiting.
-    fn relay_answer(&mut self, ticket: u64, answer: CurlAnswer) {
-        if let Some(requester) = self.forwarded.remove(&ticket) {
-            reply(requester, answer);
+    fn relay_answer(&mut self, ticket: u64, answer: ApiResponse) {
+        if let Some(call) = self.forwarded.take(|pending, _| pending == ticket) {
+            reply(call.caller, answer);
         }
     }
 }
@@ -56,9 +52,9 @@ impl StoreRun {
         let Some(classroom) = &mut self.classroom else { return };
 
         let departed = self.presenter.take_if(|presenter| !self.pages.is_visible(presenter.page));
-        if let Some(departed) = departed {
-            for requester in departed.forwarded.into_values() {
-                reply_unavailable(requester, HOST_LEFT);
+        if let Some(mut departed) = departed {
+            while let Some(call) = departed.forwarded.take(|_, _| true) {
+                reply_unavailable(call.caller, HOST_LEFT);
             }
             classroom.on_host_left();
         }
@@ -87,7 +83,7 @@ impl StoreRun {
             FromPage::Class(command) => classroom.class_mut().apply_command(command),
             FromPage::Answer { ticket, response } => presenter.relay_answer(ticket, response),
             FromPage::Declined { ticket } => {
-                presenter.relay_answer(ticket, CurlAnswer::unavailable(HOST_LEFT.to_string()));
+                presenter.relay_answer(ticket, ApiResponse::unavailable(HOST_LEFT.to_string()));
             }
             // This only matters to a temporary store.
             FromPage::KeptAs(_) => {}

@@ -3,17 +3,14 @@
 //! `start_request` submits a request, and `finish_requests` runs the simulation until every pending
 //! request has finished. Responses that depend on stored data are then held until the next sync.
 
-use std::collections::BTreeMap;
-
+use kvorum_api::{ApiResponse, LiveRequest, ResponseBody, Route};
 use kvorum_determinism::time::Time;
 use kvorum_playground::Playground;
 use kvorum_playground::gateway::{
-    Completion, Gateway, enable_revisions, has_experiment, repair_advice,
+    Call, Completion, Gateway, enable_revisions, has_experiment, repair_advice,
 };
 use kvorum_raft::store::Store;
 use kvorum_script::recording::{Instant, RunPosition};
-use kvorum_script::{CurlAnswer, Route};
-use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::{Hold, Operation};
 
 use super::StoreRun;
@@ -29,11 +26,8 @@ const SERVICE_UNAVAILABLE: u16 = 503;
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// The requests that the cluster is still working on, by ticket number.
-    pending: BTreeMap<u64, (LiveRequest, Requester)>,
-    last_ticket: u64,
-    /// Executes the requests on the cluster.
-    gateway: Gateway,
+    /// The requests that the cluster is still working on.
+    gateway: Gateway<Requester>,
     pub(super) held_answers: Vec<HeldAnswer>,
 }
 
@@ -42,12 +36,12 @@ pub(super) struct HeldAnswer {
     /// Kept so that a read can be served from disk if the sync fails.
     pub(super) route: Route,
     pub(super) requester: Requester,
-    pub(super) answer: CurlAnswer,
+    pub(super) answer: ApiResponse,
 }
 
 impl Requests {
     pub(super) fn has_pending(&self) -> bool {
-        !self.pending.is_empty()
+        self.gateway.pending().next().is_some()
     }
 }
 
@@ -98,7 +92,7 @@ impl StoreRun {
         if let Some(answer) = self.read_if_run_is_overdue(route) {
             return self.send_or_hold_answer(request.route, requester, answer);
         }
-        self.submit_to_cluster(request, requester);
+        self.submit_to_cluster(Call { request, caller: requester });
 
         // Space is tight after a rollback, so sync this write on its own. It might not fit together
         // with the rest of the batch.
@@ -125,7 +119,7 @@ impl StoreRun {
 
     /// Wakes the cluster up and hands it a request. Requests that need the simulation to run stay
     /// pending until [`Self::finish_requests`] is called.
-    fn submit_to_cluster(&mut self, request: LiveRequest, requester: Requester) {
+    fn submit_to_cluster(&mut self, call: Call<Requester>) {
         self.awake_for = AWAKE_AFTER_REQUEST;
 
         // Catch up with the open tabs, so that the request doesn't change what they've shown.
@@ -133,17 +127,8 @@ impl StoreRun {
         skip_first_election(&mut self.playground);
         self.resume_and_trim_history();
 
-        self.requests.last_ticket += 1;
-        let ticket = self.requests.last_ticket;
-        if let Some(answer) = self.requests.gateway.start_request(
-            ticket,
-            &request.route,
-            request.client,
-            &mut self.playground,
-        ) {
-            self.send_or_hold_answer(request.route, requester, answer);
-        } else {
-            self.requests.pending.insert(ticket, (request, requester));
+        if let Some((call, answer)) = self.requests.gateway.start(call, &mut self.playground) {
+            self.send_or_hold_answer(call.request.route, call.caller, answer);
         }
     }
 
@@ -155,18 +140,14 @@ impl StoreRun {
             // This can only fail while a script is running, and the server never runs one.
             let _ = self.playground.finish_outside_requests();
 
-            for (ticket, completion) in self.requests.gateway.take_completions(&mut self.playground)
-            {
-                let Some((request, requester)) = self.requests.pending.remove(&ticket) else {
-                    continue;
-                };
+            for (call, completion) in self.requests.gateway.take_completions(&mut self.playground) {
                 match completion {
                     Completion::Answered(answer) => {
-                        self.send_or_hold_answer(request.route, requester, answer);
+                        self.send_or_hold_answer(call.request.route, call.caller, answer);
                     }
                     // This can't go on forever, because each round renews an expired session.
                     Completion::MustResend => {
-                        self.submit_to_cluster(request, requester);
+                        self.submit_to_cluster(call);
                         has_resent = true;
                     }
                 }
@@ -176,8 +157,8 @@ impl StoreRun {
 
     /// Handles the cluster's response to a request. If it depends on the stored data, it's held
     /// until the next sync, so that the client never sees anything that a crash could undo.
-    fn send_or_hold_answer(&mut self, route: Route, requester: Requester, mut answer: CurlAnswer) {
-        let is_unavailable = answer.status == SERVICE_UNAVAILABLE;
+    fn send_or_hold_answer(&mut self, route: Route, requester: Requester, mut answer: ApiResponse) {
+        let is_unavailable = answer.status() == SERVICE_UNAVAILABLE;
 
         // A write that timed out has to be synced too, because it may still take effect, and tabs
         // will show it.
@@ -211,22 +192,22 @@ fn skip_first_election(playground: &mut Playground) {
 
 /// Adds a hint about `POST /repair` to an error response or a health check if the cluster has
 /// faults or experiments that a repair would undo.
-fn with_repair_advice(answer: CurlAnswer, playground: &Playground) -> CurlAnswer {
+fn with_repair_advice(mut answer: ApiResponse, playground: &Playground) -> ApiResponse {
     let Some(advice) = repair_advice(playground) else { return answer };
 
-    if !answer.is_success() {
-        let error = answer.body.trim_end_matches('.');
-        return CurlAnswer { body: format!("{error}. {advice}"), ..answer };
+    if let ResponseBody::Error { message, .. } = &mut answer.body {
+        *message = format!("{}. {advice}", message.trim_end_matches('.'));
+        return answer;
     }
 
     // The health check passed, but a cluster can't keep working if its timers never fire.
     if playground.cluster().hold() != Hold::Off {
-        return CurlAnswer::unavailable(format!("The cluster's timers are held. {advice}"));
+        return ApiResponse::unavailable(format!("The cluster's timers are held. {advice}"));
     }
 
     // An experiment doesn't stop the store from serving requests, but it can change or lose keys.
     if has_experiment(playground) {
-        return CurlAnswer::healthy(Some(&advice));
+        return ApiResponse::healthy(Some(advice));
     }
     answer
 }

@@ -9,12 +9,11 @@ use std::thread;
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, anyhow, ensure};
+use kvorum_api::{ApiResponse, LiveRequest, Route};
 use kvorum_playground::Input;
 use kvorum_playground::gateway::unsupported_by_programs;
 use kvorum_raft::count;
 use kvorum_raft::store::Command;
-use kvorum_script::{CurlAnswer, Route};
-use kvorum_server_protocol::LiveRequest;
 use kvorum_sim::cluster::{Action, MAX_REVISION_OFFSET, Operation};
 use kvorum_sim::program::ENGINE_STACK_BYTES;
 use tokio::sync::oneshot;
@@ -58,7 +57,7 @@ impl StoreRun {
 
         for mut response in responses {
             let answer = response.try_recv()?.into_answer();
-            ensure!(answer.is_success(), answer.body);
+            ensure!(answer.is_success(), answer.into_text());
         }
         Ok(())
     }
@@ -76,7 +75,7 @@ impl StoreRun {
     }
 
     /// Makes new revisions continue from the current time, as of the next sync.
-    pub(super) fn skip_revisions(&mut self) -> CurlAnswer {
+    pub(super) fn skip_revisions(&mut self) -> ApiResponse {
         if self.playground.has_programs() {
             return unsupported_by_programs();
         }
@@ -90,9 +89,9 @@ impl StoreRun {
             .clamp(self.playground.cluster().revision_offset(), MAX_REVISION_OFFSET);
 
         if let Err(problem) = self.playground.apply(Input::Act(Action::RevisionOffset(offset))) {
-            return CurlAnswer::unavailable(problem.to_string());
+            return ApiResponse::unavailable(problem.to_string());
         }
         self.durability.require_sync();
-        CurlAnswer::success()
+        ApiResponse::success()
     }
 }

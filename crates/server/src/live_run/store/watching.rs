@@ -1,8 +1,8 @@
 //! Shows the store to the [`Monitor`](crate::live_run::monitor::Monitor), which ends watches and
 //! expires keys. Watchers only ever see what's on disk.
 
+use kvorum_api::{ApiResponse, Watch};
 use kvorum_playground::gateway::{enable_revisions, unsupported_by_programs};
-use kvorum_script::{CurlAnswer, Watch};
 
 use super::StoreRun;
 use crate::live_run::{Requester, reply};
@@ -36,7 +36,7 @@ impl StoreRun {
         if let Some(store) = self.durable_store() {
             self.monitor.show(store);
         } else if let Some(error) = self.data.as_ref().and_then(|data| data.sync_error()) {
-            self.monitor.reject_new_watches(&CurlAnswer::unavailable(error.to_string()));
+            self.monitor.reject_new_watches(&ApiResponse::unavailable(error.to_string()));
         }
     }
 }

@@ -13,10 +13,11 @@ mod watching;
 
 use early_writes::EarlyWrites;
 use handover::{Successor, notify_not_host};
+use kvorum_api::LiveRequest;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Playground, SavedRun, Speed};
 use kvorum_raft::Index;
-use kvorum_server_protocol::{FromPage, LiveRequest, Position, StorageEntry};
+use kvorum_server_protocol::{FromPage, Position, StorageEntry};
 use requests::Requests;
 use time::AWAKE_WITHOUT_HOST;
 use watching::Mirror;

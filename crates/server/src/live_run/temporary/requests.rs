@@ -1,13 +1,12 @@
 //! Routes requests from HTTP clients and participants to whichever side is running the cluster, and
-//! returns the responses. Each request is identified by a number, its *ticket*.
+//! returns the responses.
 
-use std::collections::BTreeMap;
 use std::mem::take;
 
-use kvorum_playground::gateway::Gateway;
+use kvorum_api::{ApiResponse, LiveRequest, Route, served_store};
+use kvorum_playground::gateway::{Call, Gateway};
 use kvorum_raft::store::{Command, Expiry};
-use kvorum_script::{CurlAnswer, Route, served_store};
-use kvorum_server_protocol::{FromServer, LIMITS, LiveRequest};
+use kvorum_server_protocol::{FromServer, LIMITS};
 use kvorum_sim::cluster::Operation;
 use tokio::sync::mpsc::error::TrySendError;
 
@@ -26,26 +25,22 @@ const QUESTION_IS_OPEN: &str =
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// The requests that the cluster is working on, keyed by ticket.
-    pending: BTreeMap<u64, PendingRequest>,
-    last_ticket: u64,
-    /// Submits requests to the server's own cluster.
-    gateway: Gateway,
+    /// The requests that the cluster is working on, whichever side is running it.
+    gateway: Gateway<Caller>,
     /// Acknowledged writes that have to be replayed because a tab replaced the run with its own.
     pub(super) missing_writes: EarlyWrites,
     /// The requests that are waiting for the missing writes to be replayed.
     queued: Vec<(LiveRequest, Requester)>,
 }
 
-struct PendingRequest {
-    request: LiveRequest,
+struct Caller {
     /// `None` if the server is replaying a missing write, in which case no client is waiting.
     requester: Option<Requester>,
     /// The tab that has the request, or `None` if the server's own cluster has it.
     forwarded_to: Option<PageId>,
 }
 
-impl PendingRequest {
+impl Caller {
     /// Whether this is the server's replay of a missing write, as opposed to a client's request.
     fn is_replay(&self) -> bool {
         self.requester.is_none()
@@ -59,24 +54,21 @@ impl PendingRequest {
 
 impl Requests {
     fn is_full(&self) -> bool {
-        self.pending.len() + self.queued.len() >= LIMITS.waiting
+        self.gateway.pending().len() + self.queued.len() >= LIMITS.waiting
     }
 
     /// Drops requests whose clients have stopped waiting. Those that the cluster is already working
     /// on are dropped only if we need the room, since their writes may still take effect.
     fn drop_abandoned(&mut self) {
         if self.is_full() {
-            self.pending.retain(|_, pending| !pending.is_abandoned());
+            self.gateway.forget(Caller::is_abandoned);
         }
         self.queued.retain(|(_, requester)| !requester.is_closed());
     }
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
-    fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
-        if self.pending.get(&ticket)?.forwarded_to != Some(page) {
-            return None;
-        }
-        self.pending.remove(&ticket)
+    fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<Call<Caller>> {
+        self.gateway.take(|pending, caller| pending == ticket && caller.forwarded_to == Some(page))
     }
 }
 
@@ -106,7 +98,7 @@ impl TemporaryRun {
         let store = self.monitor.latest_store();
         expiries.retain(|expiry| store.is_current(expiry));
 
-        let writes = self.requests.pending.values().filter_map(|it| it.request.route.write());
+        let writes = self.requests.gateway.pending().filter_map(|it| it.request.route.write());
         let is_being_renewed = writes.filter_map(Command::renewal).any(|(key, revision)| {
             store.revision_of(key) == revision && expiries.iter().any(|expiry| expiry.key == *key)
         });
@@ -120,7 +112,7 @@ impl TemporaryRun {
                 let route = Route::Request(Operation::Write(command), None);
                 self.accept(LiveRequest { route, ..request }, requester);
             }
-            None => reply(requester, CurlAnswer::new(200, String::new())),
+            None => reply(requester, ApiResponse::success()),
         }
     }
 
@@ -133,7 +125,7 @@ impl TemporaryRun {
 
         self.requests.drop_abandoned();
         if self.requests.is_full() {
-            return reply(requester, CurlAnswer::busy(LIMITS.waiting));
+            return reply(requester, ApiResponse::busy(LIMITS.waiting));
         }
 
         // Until the missing writes have been replayed, the request could see stale data.
@@ -148,7 +140,7 @@ impl TemporaryRun {
     /// Resubmits the acknowledged writes that are missing from the current run, unless a replay is
     /// already in progress.
     pub(super) fn replay_missing_writes(&mut self) {
-        if self.requests.pending.values().any(PendingRequest::is_replay) {
+        if self.requests.gateway.pending().any(|call| call.caller.is_replay()) {
             return;
         }
 
@@ -160,31 +152,27 @@ impl TemporaryRun {
 
     /// Sends a request to the host's tab or, if there's no host, to the server's own cluster.
     pub(super) fn dispatch(&mut self, request: LiveRequest, requester: Option<Requester>) {
-        self.requests.last_ticket += 1;
-        let ticket = self.requests.last_ticket;
-        let mut pending = PendingRequest { request, requester, forwarded_to: None };
+        let mut call = Call { request, caller: Caller { requester, forwarded_to: None } };
 
         if let Runner::Host(host) = &self.runner {
-            let message = FromServer::Request { ticket, request: pending.request.clone() };
-            match host.to_page.try_send(message.into()) {
-                Ok(()) => {
-                    pending.forwarded_to = Some(host.page);
-                    self.requests.pending.insert(ticket, pending);
+            match host.to_page.clone().try_reserve_owned() {
+                Ok(slot) => {
+                    call.caller.forwarded_to = Some(host.page);
+                    let request = call.request.clone();
+                    let ticket = self.requests.gateway.track(call);
+                    slot.send(FromServer::Request { ticket, request }.into());
                     return;
                 }
-                Err(TrySendError::Full(_)) => return self.fail(pending, HOST_OVERLOADED),
+                Err(TrySendError::Full(_)) => return self.fail(call, HOST_OVERLOADED),
                 // The tab has disconnected, so the server handles the request below.
                 Err(TrySendError::Closed(_)) => self.take_run_back(),
             }
         }
 
-        if let Err(reason) = self.prepare_own_cluster(&pending.request) {
-            return self.fail(pending, &reason);
+        match self.prepare_own_cluster(&call.request) {
+            Ok(()) => self.submit_to_own_cluster(call),
+            Err(reason) => self.fail(call, &reason),
         }
-        if let Some(response) = self.submit_to_own_cluster(ticket, &pending.request) {
-            return self.finish(pending, response);
-        }
-        self.requests.pending.insert(ticket, pending);
     }
 
     /// Gets the server's own cluster ready for a request, or explains why it can't take one now.
@@ -215,13 +203,12 @@ impl TemporaryRun {
         Ok(())
     }
 
-    /// Submits a request to the server's own cluster. Returns the response if it's available right
-    /// away. Otherwise, `collect_responses` picks it up later.
-    fn submit_to_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
-        let Runner::Server(playground) = &mut self.runner else { return None };
+    /// Submits a request to the server's own cluster. Unless the response is available right away,
+    /// `collect_responses` picks it up later.
+    fn submit_to_own_cluster(&mut self, call: Call<Caller>) {
+        let Runner::Server(playground) = &mut self.runner else { return };
         let actions_before = playground.recording().actions.len();
-        let response =
-            self.requests.gateway.start_request(ticket, &request.route, request.client, playground);
+        let finished = self.requests.gateway.start(call, playground);
 
         // If the request changed the run, we can no longer go back to where the last host left it.
         if playground.recording().actions.len() > actions_before {
@@ -229,64 +216,61 @@ impl TemporaryRun {
             self.host_position = None;
             self.paused_run = None;
         }
-        response
+
+        if let Some((call, response)) = finished {
+            self.finish(call, response);
+        }
     }
 
     /// Delivers the responses that the server's own cluster has produced.
     pub(super) fn collect_responses(&mut self) {
         let Runner::Server(playground) = &mut self.runner else { return };
-        for (ticket, response) in self.requests.gateway.take_responses(playground) {
-            if let Some(pending) = self.requests.pending.remove(&ticket) {
-                self.finish(pending, response);
-            }
+        for (call, response) in self.requests.gateway.take_responses(playground) {
+            self.finish(call, response);
         }
     }
 
     /// Handles a tab's response to a request that we forwarded to it.
-    pub(super) fn handle_response(&mut self, page: PageId, ticket: u64, response: CurlAnswer) {
-        let Some(pending) = self.requests.take_forwarded(page, ticket) else { return };
+    pub(super) fn handle_response(&mut self, page: PageId, ticket: u64, response: ApiResponse) {
+        let Some(call) = self.requests.take_forwarded(page, ticket) else { return };
 
         if self.is_host(page) {
-            self.finish(pending, response);
+            self.finish(call, response);
         } else {
             // A former host could be acknowledging a write that isn't in the current run.
-            self.fail(pending, HOST_LEFT);
+            self.fail(call, HOST_LEFT);
         }
     }
 
     /// Retries a request that a tab didn't execute because it had already stopped being the host.
     pub(super) fn handle_declined(&mut self, page: PageId, ticket: u64) {
-        if let Some(pending) = self.requests.take_forwarded(page, ticket) {
-            self.dispatch(pending.request, pending.requester);
+        if let Some(call) = self.requests.take_forwarded(page, ticket) {
+            self.dispatch(call.request, call.caller.requester);
         }
     }
 
     /// Fails the pending requests that were forwarded to a tab that has disconnected or lost the
     /// run.
     pub(super) fn fail_requests_sent_to(&mut self, page: PageId) {
-        let lost_requests: Vec<_> = self
-            .requests
-            .pending
-            .extract_if(.., |_, pending| pending.forwarded_to == Some(page))
-            .collect();
-        for (_ticket, pending) in lost_requests {
-            self.fail(pending, HOST_LEFT);
+        let is_lost = |_, caller: &Caller| caller.forwarded_to == Some(page);
+        while let Some(call) = self.requests.gateway.take(is_lost) {
+            self.fail(call, HOST_LEFT);
         }
     }
 
     /// Finishes a request with status 503.
-    fn fail(&mut self, pending: PendingRequest, reason: &str) {
-        self.finish(pending, CurlAnswer::unavailable(reason.to_string()));
+    fn fail(&mut self, call: Call<Caller>, reason: &str) {
+        self.finish(call, ApiResponse::unavailable(reason.to_string()));
     }
 
     /// Sends a response to the client that's waiting for it, if there is one.
-    fn finish(&mut self, pending: PendingRequest, response: CurlAnswer) {
-        let Some(requester) = pending.requester else {
-            return self.finish_replay(&pending.request, &response);
+    fn finish(&mut self, call: Call<Caller>, response: ApiResponse) {
+        let Some(requester) = call.caller.requester else {
+            return self.finish_replay(&call.request, response);
         };
 
         // Keep track of acknowledged writes so that they aren't lost if a tab brings its own run.
-        if let Some(write) = pending.request.route.write()
+        if let Some(write) = call.request.route.write()
             && response.is_success()
         {
             self.has_acked_writes = true;
@@ -304,9 +288,9 @@ impl TemporaryRun {
     }
 
     /// Handles the result of replaying a missing write.
-    fn finish_replay(&mut self, request: &LiveRequest, response: &CurlAnswer) {
+    fn finish_replay(&mut self, request: &LiveRequest, response: ApiResponse) {
         // Deleting a key that doesn't exist returns 404, but the key is gone either way.
-        let succeeded = matches!(response.status, 200 | 404);
+        let succeeded = matches!(response.status(), 200 | 404);
 
         if succeeded && let Some(write) = request.route.write() {
             self.has_acked_writes = true;
@@ -316,7 +300,7 @@ impl TemporaryRun {
             }
         } else {
             // The write is still missing, so the next request will trigger another replay.
-            self.reject_queued_requests(&response.body);
+            self.reject_queued_requests(&response.into_text());
         }
     }
 

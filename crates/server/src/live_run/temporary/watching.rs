@@ -5,11 +5,11 @@
 //! replays that in a *mirror*, as a participant in a class does. Most temporary stores need no
 //! mirror, so there isn't one until a client watches something or a key has a real lifetime.
 
+use kvorum_api::{LiveRequest, Route, Watch};
 use kvorum_playground::gateway::{has_real_lifetimes, unsupported_by_programs};
 use kvorum_playground::{Input, MirrorUpdate, Playground, SavedRun};
 use kvorum_script::recording::TimedAction;
-use kvorum_script::{Route, Watch};
-use kvorum_server_protocol::{LiveRequest, Position, continues};
+use kvorum_server_protocol::{Position, continues};
 use tokio::sync::oneshot;
 
 use super::{Runner, TemporaryRun};

@@ -8,7 +8,7 @@ mod watches;
 
 use std::fs;
 
-use kvorum_script::{CurlAnswer, Route};
+use kvorum_api::{ApiResponse, Route};
 use tempfile::TempDir;
 use test_support::sweep;
 use tokio::sync::oneshot;
@@ -27,7 +27,7 @@ fn start(folder: &TempDir) -> StoreRun {
 struct PendingResponse(oneshot::Receiver<Reply>);
 
 impl PendingResponse {
-    fn try_recv(&mut self) -> Result<CurlAnswer, TryRecvError> {
+    fn try_recv(&mut self) -> Result<ApiResponse, TryRecvError> {
         self.0.try_recv().map(Reply::into_answer)
     }
 }
@@ -42,14 +42,14 @@ fn submit(live_run: &mut StoreRun, path: &str, query: &str) -> PendingResponse {
 
 /// Requests a dump, which needs no batch.
 fn dump(live_run: &mut StoreRun) -> String {
-    submit(live_run, "dump", "").try_recv().unwrap().body
+    submit(live_run, "dump", "").try_recv().unwrap().into_text()
 }
 
 /// Sends a request in a batch of its own, and returns the body of the response.
 fn send_request(live_run: &mut StoreRun, path: &str, query: &str) -> String {
     let mut response = submit(live_run, path, query);
     live_run.finish_batch();
-    response.try_recv().expect("an immediate response").body
+    response.try_recv().expect("an immediate response").into_text()
 }
 
 #[track_caller]
@@ -104,7 +104,7 @@ fn dumps_and_health_checks_do_not_retry_a_failed_write() {
     // Although the disk works again, nothing is written, and both dumps have the old value.
     disk.repair();
     assert!(send_request(&mut live_run, "health", "").contains("can't be written"));
-    for text in [early.try_recv().unwrap().body, dump(&mut live_run)] {
+    for text in [early.try_recv().unwrap().into_text(), dump(&mut live_run)] {
         assert_eq!(text, r#"{"key":"city","value":"Oslo"}"#);
     }
     assert!(journal() == before);
@@ -334,5 +334,5 @@ fn a_store_accepts_any_number_of_requests_at_once() {
     }
 
     live_run.finish_batch();
-    assert!(responses.iter_mut().all(|response| response.try_recv().unwrap().status == 200));
+    assert!(responses.iter_mut().all(|response| response.try_recv().unwrap().status() == 200));
 }

@@ -182,7 +182,7 @@ fn writes_succeed_after_an_outage_that_outlasted_their_sessions() {
             submit(live_run, "set", &format!("key=k{key}&expected={old}&value={new}"))
         });
         live_run.finish_batch();
-        responses.map(|mut response| response.try_recv().unwrap().status)
+        responses.map(|mut response| response.try_recv().unwrap().status())
     };
     for key in 0..CLIENTS {
         send_request(&mut live_run, "set", &format!("key=k{key}&value=0"));

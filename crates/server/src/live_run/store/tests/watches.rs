@@ -16,7 +16,7 @@ pub(super) fn start_watch(live_run: &mut StoreRun, query: &str) -> PendingRespon
 }
 
 pub(super) fn response_of(watch: &mut PendingResponse) -> Option<Value> {
-    watch.try_recv().ok().map(|response| serde_json::from_str(&response.body).unwrap())
+    watch.try_recv().ok().map(|response| serde_json::from_str(&response.into_text()).unwrap())
 }
 
 pub(super) fn responds_at_once(live_run: &mut StoreRun, query: &str) -> bool {
@@ -179,7 +179,7 @@ fn a_long_listing_arrives_whole() {
     assert_succeeds(&mut live_run, "set", &format!("key=b&value={large}"));
 
     let listing = send_request(&mut live_run, "keys", "values=true");
-    assert!(watch.try_recv().unwrap().body == listing);
+    assert!(watch.try_recv().unwrap().into_text() == listing);
 }
 
 #[test]

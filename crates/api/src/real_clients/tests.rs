@@ -1,12 +1,11 @@
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kvorum_raft::Index;
 use kvorum_raft::store::{Key, Revision};
-use kvorum_script::{CurlAnswer, RealClient, RequestState, Route};
-use kvorum_server_protocol::LIMITS;
-use tokio::time::Instant;
+use kvorum_sim::cluster::Operation;
 
 use super::roster::{RequestId, Roster};
+use crate::{ApiResponse, RealClient, RequestState, ResponseBody, Route};
 
 /// A roster with a clock that moves only when a test says so.
 struct Scene {
@@ -15,6 +14,7 @@ struct Scene {
 }
 
 impl Scene {
+    #[expect(clippy::disallowed_methods, reason = "any instant will do as the start")]
     fn new() -> Self {
         Self { roster: Roster::default(), now: Instant::now() }
     }
@@ -31,7 +31,7 @@ impl Scene {
         Some((self.roster.begin_request(name, &route, self.now)?, route))
     }
 
-    fn finish(&mut self, (id, route): (RequestId, Route), response: &CurlAnswer) {
+    fn finish(&mut self, (id, route): (RequestId, Route), response: &ApiResponse) {
         self.roster.record_response(id, &route, response, self.now);
         self.roster.end_request(id, self.now);
     }
@@ -46,12 +46,16 @@ impl Scene {
         self.roster.drop_idle(self.now);
     }
 
+    fn report(&self) -> Vec<RealClient> {
+        self.roster.report(Operation::to_string, self.now)
+    }
+
     fn card(&self, name: &str) -> RealClient {
-        self.roster.report(self.now).into_iter().find(|client| client.name == name).unwrap()
+        self.report().into_iter().find(|client| client.name == name).unwrap()
     }
 
     fn names(&self) -> Vec<String> {
-        self.roster.report(self.now).into_iter().map(|client| client.name).collect()
+        self.report().into_iter().map(|client| client.name).collect()
     }
 
     fn holds(&self, name: &str) -> Vec<String> {
@@ -63,8 +67,13 @@ impl Scene {
     }
 }
 
-fn response(status: u16, revision: u64) -> CurlAnswer {
-    CurlAnswer::new(status, String::new()).with_revision(Some(Revision(revision)))
+fn response(status: u16, revision: u64) -> ApiResponse {
+    let response = if status == 200 {
+        ApiResponse::success()
+    } else {
+        ApiResponse::error(status, String::new())
+    };
+    ApiResponse { revision: Some(Revision(revision)), ..response }
 }
 
 #[test]
@@ -84,7 +93,7 @@ fn a_transaction_holds_the_keys_that_it_gives_a_lifetime() {
     let txn = r#"txn?json={"set":[{"key":"a","value":"1"},{"key":"b","value":"1","ttl":"5s"}]}"#;
 
     let request = scene.begin("Ada", txn).unwrap();
-    scene.finish(request, &CurlAnswer::new(200, r#"{"status":"success","revision":7}"#.into()));
+    scene.finish(request, &ResponseBody::Committed(Revision(7)).into());
 
     assert_eq!(scene.holds("Ada"), ["b #7"]);
 }
@@ -132,7 +141,7 @@ fn a_lost_hold_is_shown_until_a_response_tells_the_program() {
 
     scene.request("Ada", "renew?key=lock&revision=2", 409, 9);
     assert!(scene.holds("Ada").is_empty());
-    assert_eq!(scene.card("Ada").request_state, RequestState::Failed("it's #9".into()));
+    assert_eq!(scene.card("Ada").request_state, RequestState::Rejected(Some(Revision(9))));
 }
 
 #[test]
@@ -182,7 +191,7 @@ fn a_watch_is_shown_until_its_client_disconnects() {
 
     let card = scene.card("Bob");
     assert_eq!(card.watching, None);
-    assert_eq!(card.request_state, RequestState::Failed("disconnected".into()));
+    assert_eq!(card.request_state, RequestState::Disconnected);
 }
 
 #[test]
@@ -229,7 +238,7 @@ fn programs_that_have_gone_quiet_give_their_cards_to_active_ones() {
 #[test]
 fn a_full_roster_takes_a_new_name_only_in_place_of_an_idle_one() {
     let mut scene = Scene::with_holder();
-    for number in 1..LIMITS.real_clients {
+    for number in 1..RealClient::MAX_COUNT {
         scene.request(&format!("w{number}"), "get?key=lock", 200, 2);
     }
     let replaced_id = scene.card("w1").id;
@@ -239,7 +248,7 @@ fn a_full_roster_takes_a_new_name_only_in_place_of_an_idle_one() {
     scene.wait(5);
     scene.request("Late", "get?key=lock", 200, 2);
 
-    assert_eq!(scene.names().len(), LIMITS.real_clients);
+    assert_eq!(scene.names().len(), RealClient::MAX_COUNT);
     assert_eq!(scene.names()[..2], ["Ada", "w2"]);
     assert_eq!((scene.card("Late").id, scene.card("Late").first_index), (replaced_id, None));
 }
@@ -267,5 +276,31 @@ fn a_report_stays_small_whatever_the_requests_contain() {
     scene.begin("Ada", &format!("set?key=k&value={long}"));
     scene.begin("Bob", &format!("watch?prefix={long}"));
 
-    assert!(kvorum_server_protocol::write(&scene.roster.report(scene.now)).len() < 500);
+    assert!(postcard::to_vec(&scene.report()).unwrap().len() < 500);
+}
+
+fn name_in(path: &str, name: &str) -> Result<Option<String>, ApiResponse> {
+    let parameters = [("key".into(), "k".into()), ("client".into(), name.into())];
+    RealClient::name_in(&Route::parse(path, &parameters)?, &parameters)
+}
+
+#[test]
+fn a_name_is_trimmed_and_a_blank_one_is_none() {
+    assert_eq!(name_in("get", " Åsa 2 "), Ok(Some("Åsa 2".to_string())));
+    assert_eq!(name_in("get", " "), Ok(None));
+}
+
+#[test]
+fn a_health_check_has_no_name() {
+    assert_eq!(name_in("health", "Ada"), Ok(None));
+}
+
+#[test]
+fn a_name_that_is_too_long_or_has_a_line_break_is_rejected() {
+    assert!(name_in("get", &"ü".repeat(64)).is_ok());
+
+    for name in ["ü".repeat(65), "A\nda".to_string()] {
+        let response = name_in("get", &name).unwrap_err();
+        assert!(response.status() == 400 && response.into_text().contains("at most 64 characters"));
+    }
 }

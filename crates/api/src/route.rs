@@ -6,7 +6,7 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, parse_node_name, to_ttl};
-use super::{CurlAnswer, Listing, Watch, WatchTarget, WatchedPrefix, parse_form, txn};
+use super::{ApiResponse, Listing, Watch, WatchTarget, WatchedPrefix, parse_form, txn};
 
 /// A valid HTTP request, after parsing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,12 +25,28 @@ pub enum Route {
     SkipRevisions,
 }
 
+/// A request that the server has parsed, on its way to whichever side is running the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LiveRequest {
+    pub route: Route,
+    /// The simulated client that sends the request, or `None` if any free one will do.
+    pub client: Option<ClientId>,
+    /// Whether an HTTP client is waiting for the response. A tab speeds up for a stream of those.
+    pub is_http: bool,
+}
+
+impl LiveRequest {
+    pub fn http(route: Route) -> Self {
+        Self { route, client: None, is_http: true }
+    }
+}
+
 struct Endpoint {
     /// The path without its leading slash.
     path: &'static str,
     methods: &'static [&'static str],
     /// Parses a request's actual path and its parameters.
-    parse: fn(&str, Parameters<'_>) -> Result<Route, CurlAnswer>,
+    parse: fn(&str, Parameters<'_>) -> Result<Route, ApiResponse>,
 }
 
 const READ_METHODS: &[&str] = &["GET", "HEAD", "POST"];
@@ -102,7 +118,7 @@ impl Route {
     }
 
     /// Checks that `path` accepts `method`. The error response says what to use instead.
-    pub fn check_method(method: &str, path: &str) -> Result<(), CurlAnswer> {
+    pub fn check_method(method: &str, path: &str) -> Result<(), ApiResponse> {
         if Self::methods(path).contains(&method) {
             return Ok(());
         }
@@ -120,19 +136,19 @@ impl Route {
         } else {
             format!("this path doesn't support {method}; use GET or POST")
         };
-        Err(CurlAnswer::new(405, body))
+        Err(ApiResponse::error(405, body))
     }
 
     /// Parses a request's path and parameters. The error is the response to send for a bad request.
-    pub fn parse(path: &str, parameters: &[(String, String)]) -> Result<Self, CurlAnswer> {
+    pub fn parse(path: &str, parameters: &[(String, String)]) -> Result<Self, ApiResponse> {
         let Some(endpoint) = find_endpoint(path) else {
-            return Err(CurlAnswer::new(404, "404 page not found".to_string()));
+            return Err(ApiResponse::error(404, "404 page not found".to_string()));
         };
         (endpoint.parse)(path, Parameters(parameters))
     }
 
     /// Parses a path with an optional query, such as `get?key=color`.
-    pub fn parse_with_query(path_and_query: &str) -> Result<Self, CurlAnswer> {
+    pub fn parse_with_query(path_and_query: &str) -> Result<Self, ApiResponse> {
         let (path, query) = path_and_query.split_once('?').unwrap_or((path_and_query, ""));
         Self::parse(path, &parse_form(query.as_bytes())?)
     }
@@ -181,12 +197,12 @@ pub fn action_of(client: ClientId, operation: Operation, via: Option<NodeId>) ->
     }
 }
 
-fn write_route(command: Command, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn write_route(command: Command, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     Ok(Route::Request(Operation::Write(command), parameters.node("via")?))
 }
 
 /// Parses `/set`, which is a compare-and-set if `expected` is its only option.
-fn parse_set(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_set(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["key", "value", "expected", "revision", "ttl", "via", "client"])?;
 
     let key = parameters.key()?;
@@ -200,40 +216,40 @@ fn parse_set(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswe
     write_route(command, parameters)
 }
 
-fn parse_get(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_get(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["key", "reads", "from", "client"])?;
 
     let key = parameters.key()?;
     let mode = parameters.optional("reads").unwrap_or(Consistency::default().name());
     let Some(consistency) = Consistency::ALL.into_iter().find(|known| known.name() == mode) else {
         let names = Consistency::ALL.map(Consistency::name).join(", ");
-        return Err(CurlAnswer::bad_request(format!(
+        return Err(ApiResponse::bad_request(format!(
             "`reads` must be one of {names}, not `{mode}`"
         )));
     };
     Ok(Route::Request(Operation::Read { key, consistency }, parameters.node("from")?))
 }
 
-fn parse_delete(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_delete(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["key", "expected", "revision", "via", "client"])?;
 
     let change = KeyChange { key: parameters.key()?, value: None, ttl: None };
     write_route(Command::single(change, parameters.conditions()?), parameters)
 }
 
-fn parse_renew(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_renew(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["key", "revision", "via", "client"])?;
 
     let key = parameters.key()?;
     let Some(revision) = parameters.revision()? else {
         let problem = "the parameter `revision` is missing; use the Kvorum-Revision header from \
                        the response to your write";
-        return Err(CurlAnswer::bad_request(problem.to_string()));
+        return Err(ApiResponse::bad_request(problem.to_string()));
     };
     write_route(Command::Renew { key, revision }, parameters)
 }
 
-fn parse_txn(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_txn(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     // The client didn't give the body its name, so an error mustn't list that as a parameter.
     let in_query = parameters.0.iter().filter(|(name, _)| name != Route::TXN_BODY);
     Parameters(&Vec::from_iter(in_query.cloned())).allow_only(&["via", "client"])?;
@@ -243,13 +259,13 @@ fn parse_txn(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswe
     write_route(txn.into(), parameters)
 }
 
-fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["key", "prefix", "limit", "revision", "wait", "client"])?;
 
     let limit = parameters.whole_number("limit", 1)?;
     let target = match (parameters.optional("key"), parameters.optional("prefix")) {
         (Some(_), None) if limit.is_some() => {
-            return Err(CurlAnswer::bad_request("`limit` only works with `prefix`".to_string()));
+            return Err(ApiResponse::bad_request("`limit` only works with `prefix`".to_string()));
         }
         (Some(_), None) => WatchTarget::Key(parameters.key()?),
         (None, Some(text)) => WatchTarget::Prefix(WatchedPrefix {
@@ -257,13 +273,13 @@ fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAns
             limit: limit.unwrap_or(usize::MAX),
         }),
         (None, None) | (Some(_), Some(_)) => {
-            return Err(CurlAnswer::bad_request("give either `key` or `prefix`".to_string()));
+            return Err(ApiResponse::bad_request("give either `key` or `prefix`".to_string()));
         }
     };
     Ok(Route::Watch(Watch { target, seen: parameters.revision()?, wait: parameters.wait()? }))
 }
 
-fn parse_keys(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_keys(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&["prefix", "after", "offset", "limit", "values", "client"])?;
 
     Ok(Route::List(Listing::Keys {
@@ -275,12 +291,12 @@ fn parse_keys(_path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnsw
     }))
 }
 
-fn parse_remove_node(path: &str, parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_remove_node(path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResponse> {
     parameters.allow_only(&[])?;
 
     let Some(node) = path.strip_prefix("nodes/").and_then(parse_node_name) else {
         let problem = "the path must end with a node's name, as in /nodes/n3";
-        return Err(CurlAnswer::bad_request(problem.to_string()));
+        return Err(ApiResponse::bad_request(problem.to_string()));
     };
     Ok(Route::Request(Operation::Change(Change::Remove(node)), None))
 }

@@ -3,19 +3,19 @@
 use kvorum_determinism::time::Duration;
 
 /// The longest time that a script can specify, which is one day.
-pub(crate) const MAX_DURATION_MICROS: u64 = 86_400_000_000;
+pub const MAX_DURATION_MICROS: u64 = 86_400_000_000;
 
 const MAX_FRACTION_DIGITS: usize = 9;
 
 /// Reads a time with a unit, such as `1.5s`. It must be a whole number of microseconds, and no
 /// longer than a day.
-pub(crate) fn read_duration(text: &str) -> Option<Duration> {
+pub fn read_duration(text: &str) -> Option<Duration> {
     let micros = read_micros(text)?;
     (micros <= MAX_DURATION_MICROS).then_some(Duration::from_micros(micros))
 }
 
 /// Reads a time of any length as a number of microseconds.
-pub(crate) fn read_micros(text: &str) -> Option<u64> {
+pub fn read_micros(text: &str) -> Option<u64> {
     // `s` has to come after the other units that end with it.
     let units = [
         ("us", 1),
@@ -33,7 +33,7 @@ pub(crate) fn read_micros(text: &str) -> Option<u64> {
 /// Reads a decimal number and multiplies it by `scale`. Returns `None` unless the result is a whole
 /// number, so nothing is ever rounded. A result that would overflow becomes `u64::MAX`, which is
 /// above every limit.
-pub(crate) fn read_decimal(text: &str, scale: u64) -> Option<u64> {
+pub fn read_decimal(text: &str, scale: u64) -> Option<u64> {
     // `1,5` means 1.5, but `1,500` is rejected because its comma could separate thousands.
     let split_at_comma = text.split_once(',').filter(|(_, fraction)| fraction.len() != 3);
     let (whole, fraction) = text.split_once('.').or(split_at_comma).unwrap_or((text, "0"));

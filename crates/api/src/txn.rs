@@ -3,7 +3,7 @@
 use kvorum_raft::store::{Condition, Expected, KeyChange, Txn, TxnError};
 use serde::Deserialize;
 
-use super::CurlAnswer;
+use super::ApiResponse;
 use super::parameters::{to_key, to_revision, to_ttl, to_value};
 
 const EXAMPLE: &str = r#"{"if":[{"key":"a","revision":7}],"set":[{"key":"a","value":"50"}]}"#;
@@ -43,11 +43,11 @@ struct SetBody {
     ttl: Option<String>,
 }
 
-pub(super) fn parse_body(json: &str) -> Result<Txn, CurlAnswer> {
+pub(super) fn parse_body(json: &str) -> Result<Txn, ApiResponse> {
     let body: Body = serde_json::from_str(json).map_err(|error| {
         // The error can quote the input, which may be very long.
         let error = error.to_string();
-        CurlAnswer::bad_request(format!(
+        ApiResponse::bad_request(format!(
             "the body isn't a valid transaction: {error:.200}; send JSON such as {EXAMPLE}"
         ))
     })?;
@@ -60,11 +60,11 @@ pub(super) fn parse_body(json: &str) -> Result<Txn, CurlAnswer> {
 
     Txn::new(conditions, changes).map_err(|error| {
         let status = if matches!(error, TxnError::Large(_)) { 413 } else { 400 };
-        CurlAnswer::new(status, error.to_string())
+        ApiResponse::error(status, error.to_string())
     })
 }
 
-fn to_condition(body: &ConditionBody) -> Result<Condition, CurlAnswer> {
+fn to_condition(body: &ConditionBody) -> Result<Condition, ApiResponse> {
     let key = to_key(&body.key)?;
     let expected = match (&body.revision, &body.value) {
         (Some(RevisionBody::Number(number)), None) => {
@@ -73,7 +73,7 @@ fn to_condition(body: &ConditionBody) -> Result<Condition, CurlAnswer> {
         (Some(RevisionBody::Text(text)), None) => Expected::Revision(to_revision(text)?),
         (None, Some(value)) => Expected::Value(to_value(value)?),
         (None, None) | (Some(_), Some(_)) => {
-            return Err(CurlAnswer::bad_request(format!(
+            return Err(ApiResponse::bad_request(format!(
                 "the condition on `{key}` needs exactly one of `revision` and `value`; use two \
                  conditions for both, or revision 0 to require that a key doesn't exist"
             )));
@@ -82,7 +82,7 @@ fn to_condition(body: &ConditionBody) -> Result<Condition, CurlAnswer> {
     Ok(Condition { key, expected })
 }
 
-fn to_set(body: &SetBody) -> Result<KeyChange, CurlAnswer> {
+fn to_set(body: &SetBody) -> Result<KeyChange, ApiResponse> {
     Ok(KeyChange {
         key: to_key(&body.key)?,
         value: Some(to_value(&body.value)?),

@@ -1,32 +1,23 @@
-//! Follows the programs that name themselves with `client=`, so that the app can show their cards.
+//! Shares the [`Roster`] of named programs among the requests, and publishes it to the tabs.
 //!
-//! This happens in front of the cluster, and uses only its API, so it works the same way for the
-//! built-in store and for etcd. Nothing is stored, and a request without a name bypasses it.
-//!
-//! - [`roster`] lists the programs, and updates them from their requests and responses.
-//! - [`holds`] works out which keys a program holds, and [`labels`] describes its requests.
-//! - This file publishes the roster to the tabs. It also watches each held key, because a program
-//!   that was killed or frozen gets no response that would show that its key has expired.
-
-mod holds;
-mod labels;
-mod roster;
-#[cfg(test)]
-mod tests;
+//! It also watches each key that a program holds, because a program that was killed or frozen gets
+//! no response that would show that its key has expired.
+#![expect(clippy::disallowed_methods, reason = "programs hold their keys in real time")]
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use kvorum_api::roster::{RequestId, Roster};
+use kvorum_api::{RealClient, Route, Watch, WatchTarget};
+use kvorum_playground::view::labels::operation_label;
 use kvorum_raft::store::{ClientId, Key, Revision};
-use kvorum_script::{RealClient, Route, Watch, WatchTarget};
 use kvorum_sim::cluster::Operation;
 use tokio::sync::{Notify, watch};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
-use self::roster::{RequestId, Roster};
 use super::{Reply, Store};
 
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
@@ -134,7 +125,7 @@ impl RealClients {
     fn publish_report(&self) {
         // Holding the lock keeps an older report from replacing a newer one.
         let roster = self.roster();
-        let report = roster.report(Instant::now());
+        let report = roster.report(operation_label, Instant::now());
         if *self.0.reports.borrow() != report {
             self.0.reports.send_replace(report);
         }

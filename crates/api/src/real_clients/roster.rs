@@ -2,16 +2,15 @@
 //! card, so in a longer list, those that have gone quiet move to the end.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use kvorum_determinism::text::shortened;
 use kvorum_raft::Index;
 use kvorum_raft::store::{ClientId, Command, Key, Revision};
-use kvorum_script::{CurlAnswer, RealClient, Route};
-use kvorum_server_protocol::LIMITS;
-use tokio::time::Instant;
+use kvorum_sim::cluster::Operation;
 
-use super::holds::{Holds, keys_held_after, written_revision};
-use super::labels::{Progress, request_label, request_state, target_label};
+use super::holds::{Holds, keys_held_after};
+use crate::{ApiResponse, Listing, RealClient, RequestState, ResponseBody, Route, WatchTarget};
 
 /// A program that has no request in progress and holds nothing is dropped after this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -23,18 +22,24 @@ const CROWDED_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The app has cards for this many programs, and only counts the rest.
 const CARD_COUNT: usize = 4;
 
+/// This is more than fits on a card. It keeps reports small, whatever a request contains.
+const MAX_LABEL_CHARS: usize = 80;
+
+/// Describes an operation in the words that the cards of simulated clients use.
+type OperationLabel = fn(&Operation) -> String;
+
 #[derive(Default)]
-pub(super) struct Roster {
+pub struct Roster {
     members: Vec<Member>,
     /// The number of the latest request, from any program.
     last_request: u64,
-    /// The last value of [`Store::lifetime_restarts`](crate::api::Store::lifetime_restarts).
+    /// How often the store had given every key its full lifetime again, as of the last check.
     lifetime_restarts: u64,
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct RequestId {
-    pub(super) client: ClientId,
+pub struct RequestId {
+    pub client: ClientId,
     number: u64,
 }
 
@@ -55,7 +60,7 @@ struct Member {
 struct LatestRequest {
     number: u64,
     route: Route,
-    progress: Progress,
+    state: RequestState,
 }
 
 impl Member {
@@ -70,15 +75,15 @@ impl Member {
             && !self.holds.has_any_within(CROWDED_IDLE_TIMEOUT, now)
     }
 
-    fn report(&self, now: Instant) -> RealClient {
+    fn report(&self, operation_label: OperationLabel, now: Instant) -> RealClient {
         RealClient {
             name: self.name.clone(),
             id: self.id,
             first_index: self.first_index,
             holds: self.holds.report(now),
             watching: self.watches.values().next_back().cloned(),
-            request: request_label(&self.latest.route),
-            request_state: request_state(&self.latest.route, self.latest.progress),
+            request: request_label(&self.latest.route, operation_label),
+            request_state: self.latest.state,
         }
     }
 }
@@ -86,15 +91,10 @@ impl Member {
 impl Roster {
     /// Records that a request has arrived. Returns `None` if there's no room for its name.
     /// Otherwise, call [`Self::end_request`] when it's over, whether or not it got a response.
-    pub(super) fn begin_request(
-        &mut self,
-        name: &str,
-        route: &Route,
-        now: Instant,
-    ) -> Option<RequestId> {
+    pub fn begin_request(&mut self, name: &str, route: &Route, now: Instant) -> Option<RequestId> {
         self.last_request += 1;
         let number = self.last_request;
-        let latest = LatestRequest { number, route: route.clone(), progress: Progress::Waiting };
+        let latest = LatestRequest { number, route: route.clone(), state: RequestState::Waiting };
 
         let member = match self.members.iter().position(|member| member.name == name) {
             Some(position) => {
@@ -117,7 +117,7 @@ impl Roster {
         latest: LatestRequest,
         now: Instant,
     ) -> Option<&mut Member> {
-        if self.members.len() == LIMITS.real_clients {
+        if self.members.len() == RealClient::MAX_COUNT {
             let is_idle = |member: &Member| member.has_been_idle_for(CROWDED_IDLE_TIMEOUT, now);
             let position = self.members.iter().position(is_idle)?;
             self.members.remove(position);
@@ -145,33 +145,36 @@ impl Roster {
     }
 
     /// Whether the store has agreed that `client` sends its program's requests.
-    pub(super) fn is_reserved(&self, client: ClientId) -> bool {
+    pub fn is_reserved(&self, client: ClientId) -> bool {
         self.members.iter().any(|member| member.id == client && member.first_index.is_some())
     }
 
-    pub(super) fn set_first_index(&mut self, client: ClientId, index: Index) {
+    pub fn set_first_index(&mut self, client: ClientId, index: Index) {
         if let Some(member) = self.member_mut(client) {
             member.first_index.get_or_insert(index);
         }
     }
 
-    pub(super) fn record_response(
+    pub fn record_response(
         &mut self,
         id: RequestId,
         route: &Route,
-        response: &CurlAnswer,
+        response: &ApiResponse,
         now: Instant,
     ) {
         let Some(member) = self.member_mut(id.client) else { return };
         if member.latest.number == id.number {
-            let CurlAnswer { status, revision, .. } = *response;
-            member.latest.progress = Progress::Responded { status, revision };
+            member.latest.state = RequestState::after(route, response);
         }
         member.holds.drop_ended(id.number, route, response);
 
+        let written_revision = match response.body {
+            ResponseBody::Success => response.revision,
+            ResponseBody::Committed(revision) => Some(revision),
+            _ => None,
+        };
         if let Some(write) = route.write()
-            && response.is_success()
-            && let Some(revision) = written_revision(response)
+            && let Some(revision) = written_revision
         {
             self.record_write(id.client, write, revision, now);
         }
@@ -213,33 +216,33 @@ impl Roster {
         }
     }
 
-    pub(super) fn end_request(&mut self, id: RequestId, now: Instant) {
+    pub fn end_request(&mut self, id: RequestId, now: Instant) {
         let Some(member) = self.member_mut(id.client) else { return };
         member.pending_count -= 1;
         member.watches.remove(&id.number);
         member.last_active_at = now;
 
-        if member.latest.number == id.number && member.latest.progress == Progress::Waiting {
-            member.latest.progress = Progress::Disconnected;
+        if member.latest.number == id.number && member.latest.state == RequestState::Waiting {
+            member.latest.state = RequestState::Disconnected;
         }
     }
 
     /// Records that `key` no longer has `revision`.
-    pub(super) fn mark_lost(&mut self, key: &Key, revision: Revision, now: Instant) {
+    pub fn mark_lost(&mut self, key: &Key, revision: Revision, now: Instant) {
         for member in &mut self.members {
             member.holds.mark_lost(key, |held| held == revision, now);
         }
     }
 
     /// Counts the holds' ages from now if the store has restarted their lifetimes since the last call.
-    pub(super) fn follow_lifetime_restarts(&mut self, restarts: u64, now: Instant) {
+    pub fn follow_lifetime_restarts(&mut self, restarts: u64, now: Instant) {
         if std::mem::replace(&mut self.lifetime_restarts, restarts) != restarts {
             self.members.iter_mut().for_each(|member| member.holds.restart_lifetimes(now));
         }
     }
 
     /// Drops the programs that have long been idle, and moves the quiet ones out of the others' way.
-    pub(super) fn drop_idle(&mut self, now: Instant) {
+    pub fn drop_idle(&mut self, now: Instant) {
         self.members.retain_mut(|member| {
             member.holds.drop_long_lost(now);
             !member.has_been_idle_for(IDLE_TIMEOUT, now)
@@ -249,11 +252,38 @@ impl Roster {
         }
     }
 
-    pub(super) fn keys_to_watch(&self, now: Instant) -> Vec<(Key, Revision)> {
+    pub fn keys_to_watch(&self, now: Instant) -> Vec<(Key, Revision)> {
         self.members.iter().flat_map(|member| member.holds.keys_to_watch(now)).collect()
     }
 
-    pub(super) fn report(&self, now: Instant) -> Vec<RealClient> {
-        self.members.iter().map(|member| member.report(now)).collect()
+    pub fn report(&self, operation_label: OperationLabel, now: Instant) -> Vec<RealClient> {
+        self.members.iter().map(|member| member.report(operation_label, now)).collect()
     }
+}
+
+fn request_label(route: &Route, operation_label: OperationLabel) -> String {
+    let label = match route {
+        Route::Request(operation, _) => operation_label(operation),
+        Route::Watch(watch) => format!("watch {}", target_label(&watch.target)),
+        Route::List(Listing::Keys { prefix, .. }) => format!("list {}", prefix_label(prefix)),
+        // These don't take a name.
+        Route::List(Listing::Dump)
+        | Route::AddNode
+        | Route::Cluster
+        | Route::Health
+        | Route::Repair
+        | Route::SkipRevisions => String::new(),
+    };
+    shortened(label, MAX_LABEL_CHARS)
+}
+
+fn target_label(target: &WatchTarget) -> String {
+    match target {
+        WatchTarget::Key(key) => key.shown().to_string(),
+        WatchTarget::Prefix(prefix) => prefix_label(&prefix.text),
+    }
+}
+
+fn prefix_label(prefix: &str) -> String {
+    format!("{prefix:.MAX_LABEL_CHARS$}*")
 }

@@ -6,8 +6,8 @@ use kvorum_raft::store::{Key, Revision, Store, Stored, Ttl};
 use kvorum_sim::cluster::{Cluster, Machine};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::CurlAnswer;
 use super::response::to_json;
+use super::{ApiResponse, ResponseBody};
 
 /// A request to list the store's keys, sorted by their bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,15 +84,15 @@ pub struct ListingCursor {
 
 impl Listing {
     /// Builds the response from the [`served_store`] of a cluster that runs the built-in Raft.
-    pub fn of_cluster(&self, cluster: &Cluster) -> CurlAnswer {
+    pub fn of_cluster(&self, cluster: &Cluster) -> ApiResponse {
         match served_store(cluster) {
             Some((_, store)) => self.of_store(store),
             None => self.of_store(&Store::new()),
         }
     }
 
-    pub fn of_store(&self, store: &Store) -> CurlAnswer {
-        CurlAnswer::listed(self.part_of_store(store, None, usize::MAX).text)
+    pub fn of_store(&self, store: &Store) -> ApiResponse {
+        ApiResponse::listed(self.part_of_store(store, None, usize::MAX).text)
     }
 
     /// Builds the response from the entries of a store that's at `revision`. They must be sorted by
@@ -101,8 +101,8 @@ impl Listing {
         &self,
         revision: Revision,
         entries: impl Iterator<Item = ListedEntry<'a>>,
-    ) -> CurlAnswer {
-        CurlAnswer::listed(self.part_of(revision, entries, None, usize::MAX).text)
+    ) -> ApiResponse {
+        ApiResponse::listed(self.part_of(revision, entries, None, usize::MAX).text)
     }
 
     /// Formats the part of the response that starts at `cursor`, or else the first one. It ends
@@ -185,12 +185,12 @@ impl Listing {
     }
 }
 
-impl CurlAnswer {
+impl ApiResponse {
     /// The response whose body is the `text` of all of a listing's parts.
     pub fn listed(mut text: String) -> Self {
         // The server adds the final newline, as it does for every response.
         text.pop();
-        Self::ok(text)
+        ResponseBody::Formatted(text.into()).into()
     }
 }
 

@@ -4,12 +4,10 @@
 //! reads it. To send a request to a specific node, use the node's name as the host. The parameters
 //! `reads=stale`, `from=n3`, and `via=n3` mean the same as they do in the script language.
 
+use kvorum_api::{ApiResponse, Route, Watch, WatchTarget, parse_node_name};
 use kvorum_raft::store::TtlClock;
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Cluster, Operation};
-
-use super::parameters::parse_node_name;
-use super::{CurlAnswer, Route, Watch, WatchTarget};
 
 /// The effect of a `curl` command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,14 +15,14 @@ pub enum Curl {
     /// Sends an operation to the cluster, through the node that the request names, if any.
     Send { operation: Operation, via: Option<NodeId> },
     /// Prints a listing, which is read directly from the store.
-    Listed(CurlAnswer),
+    Listed(ApiResponse),
     /// Reports a bad request.
-    Rejected(CurlAnswer),
+    Rejected(ApiResponse),
 }
 
 /// Parses the URL in a `curl` command. Returns `None` if the URL doesn't point to the store, and an
 /// error response if it does but the request is invalid.
-pub(crate) fn parse_url(method: &str, url: &str) -> Option<Result<Route, CurlAnswer>> {
+pub(crate) fn parse_url(method: &str, url: &str) -> Option<Result<Route, ApiResponse>> {
     let url = url.strip_prefix("http://").unwrap_or(url);
     let (authority, path_and_query) = url.split_once('/')?;
     let host = authority.split_once(':').map_or(authority, |(host, _port)| host);
@@ -52,7 +50,7 @@ pub(crate) fn parse_url(method: &str, url: &str) -> Option<Result<Route, CurlAns
 impl Curl {
     /// Decides what to do with a parsed URL. Adding a node and listing keys both need `cluster`.
     /// Any route that can't be handled here gets a 404 response.
-    pub(crate) fn of(route: Result<Route, CurlAnswer>, cluster: Option<&Cluster>) -> Self {
+    pub(crate) fn of(route: Result<Route, ApiResponse>, cluster: Option<&Cluster>) -> Self {
         match (route, cluster) {
             (Ok(Route::Request(operation, via)), _) => Self::Send { operation, via },
             (Ok(Route::Watch(Watch { target: WatchTarget::Key(key), seen, wait })), _) => {
@@ -68,7 +66,7 @@ impl Curl {
             (Ok(_), _) => {
                 let reason =
                     "only the Kvorum server can handle this request, so send it from a terminal";
-                Self::Rejected(CurlAnswer::new(404, reason.to_string()))
+                Self::Rejected(ApiResponse::error(404, reason.to_string()))
             }
             (Err(response), _) => Self::Rejected(response),
         }
@@ -100,7 +98,7 @@ mod tests {
         (operation, via)
     }
 
-    fn rejection_of(url: &str) -> CurlAnswer {
+    fn rejection_of(url: &str) -> ApiResponse {
         let Some(Curl::Rejected(response)) = parse(url) else { panic!("{url} isn't rejected") };
         response
     }
@@ -134,7 +132,7 @@ mod tests {
 
     #[test]
     fn a_bad_request_gets_an_error_status_without_reaching_the_cluster() {
-        let status = |url| rejection_of(url).status;
+        let status = |url| rejection_of(url).status();
 
         assert_eq!(status("http://localhost:8080/set?key=k"), 400);
         assert_eq!(status("http://localhost:8080/set?key=k&value=100%acid"), 400);
@@ -176,7 +174,7 @@ mod tests {
         ] {
             let response = rejection_of(&format!("http://localhost:8080/{path}"));
 
-            expected.assert_eq(&response.body);
+            expected.assert_eq(&response.into_text());
         }
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::listing::deserialize_count;
 use super::response::to_json;
-use super::{CurlAnswer, Listing};
+use super::{ApiResponse, Listing, ResponseBody};
 
 /// A request to respond once something differs from what the client has seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,23 +51,23 @@ impl WatchedPrefix {
 
 impl WatchTarget {
     /// The response that describes the target as it is in `store`.
-    pub fn state_in(&self, store: &Store) -> CurlAnswer {
+    pub fn state_in(&self, store: &Store) -> ApiResponse {
         match self {
             Self::Key(key) => {
                 let value = store.get(key).map(|value| value.as_str());
-                CurlAnswer::watched_key(key, value, store.revision_of(key))
+                ApiResponse::watched_key(key, value, store.revision_of(key))
             }
             Self::Prefix(prefix) => prefix.listing().of_store(store),
         }
     }
 }
 
-impl CurlAnswer {
+impl ApiResponse {
     /// The response to a watch on one key.
     pub fn watched_key(key: &Key, value: Option<&str>, revision: Revision) -> Self {
         let key = to_json(key.as_str());
         let value = to_json(&value);
-        Self::ok(format!(r#"{{"key":{key},"value":{value},"revision":{revision}}}"#))
-            .with_revision(Some(revision))
+        let json = format!(r#"{{"key":{key},"value":{value},"revision":{revision}}}"#);
+        Self { body: ResponseBody::Formatted(json.into()), revision: Some(revision) }
     }
 }

@@ -4,13 +4,12 @@
 //! When the key expires or someone else changes it, the hold is *lost*. It stays on the card until
 //! a response tells the program so.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kvorum_raft::store::{Command, Key, Revision};
-use kvorum_script::{CurlAnswer, KeyHold, Route, Watch, WatchTarget};
 use kvorum_sim::cluster::{Consistency, Operation};
-use serde::Deserialize;
-use tokio::time::Instant;
+
+use crate::{ApiResponse, KeyHold, Route, Watch, WatchTarget};
 
 /// How many of a program's keys are followed. Each needs a watch.
 const MAX_HOLDS: usize = 4;
@@ -61,7 +60,7 @@ impl Holds {
     }
 
     /// Drops the holds that the program knows to be over, given its response to this request.
-    pub(super) fn drop_ended(&mut self, request: u64, route: &Route, response: &CurlAnswer) {
+    pub(super) fn drop_ended(&mut self, request: u64, route: &Route, response: &ApiResponse) {
         let is_ended = |hold: &Hold| {
             let has_overwritten = response.is_success()
                 && route.write().is_some_and(|write| write.change_to(&hold.key).is_some());
@@ -144,15 +143,4 @@ pub(super) fn keys_held_after(write: &Command) -> impl Iterator<Item = &Key> {
     let changes = write.txn().into_iter().flat_map(|txn| txn.changes());
     let expiring = changes.filter(|change| change.ttl.is_some()).map(|change| &change.key);
     expiring.chain(write.is_renewal().then(|| write.key()))
-}
-
-/// The revision of the keys that a successful write has set. A transaction has it in its body.
-pub(super) fn written_revision(response: &CurlAnswer) -> Option<Revision> {
-    #[derive(Deserialize)]
-    struct TxnBody {
-        revision: Revision,
-    }
-
-    let in_body = || serde_json::from_str::<TxnBody>(&response.body).ok().map(|it| it.revision);
-    response.revision.or_else(in_body)
 }

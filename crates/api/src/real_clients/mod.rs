@@ -1,5 +1,16 @@
-//! The `client` parameter, with which a real program gets a card in the app, and what the server
-//! reports about such a program.
+//! The `client` parameter, with which a real program gets a card in the app.
+//!
+//! This file defines what the server reports about such a program. [`roster`] works that out from
+//! its requests and responses alone, so it's the same for the built-in store and for etcd. `holds`
+//! follows its keys. Nothing is stored, and a request without a name bypasses all of this.
+
+// Only the server follows programs, so the app doesn't compile these.
+#[cfg(any(unix, windows))]
+mod holds;
+#[cfg(any(unix, windows))]
+pub mod roster;
+#[cfg(test)]
+mod tests;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::Index;
@@ -7,7 +18,7 @@ use kvorum_raft::store::{ClientId, Key, Revision};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::Parameters;
-use super::{CurlAnswer, Route};
+use super::{ApiResponse, Route};
 
 /// A program that gives its name in its requests, as far as the server knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,22 +56,48 @@ impl KeyHold {
     }
 }
 
-/// How far a request has gotten. The texts are a word or two, such as `saved` or `it's #9`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// How far a request has gotten.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RequestState {
     Waiting,
-    Succeeded(String),
-    Failed(String),
+    /// The program stopped waiting for the response.
+    Disconnected,
+    Saved,
+    Renewed,
+    Deleted,
+    /// A read succeeded. If it was about one key, this is that key's revision.
+    Read(Option<Revision>),
+    /// The key was missing or a condition failed, with the key's revision as for a read.
+    Rejected(Option<Revision>),
+    /// Any other error, with its status.
+    Failed(u16),
+}
+
+impl RequestState {
+    /// The state of a request for `route` that has gotten `response`.
+    pub fn after(route: &Route, response: &ApiResponse) -> Self {
+        match (response.status(), route.write()) {
+            (200, Some(write)) if write.is_renewal() => Self::Renewed,
+            (200, Some(_)) if response.revision == Some(Revision::MISSING) => Self::Deleted,
+            (200, Some(_)) => Self::Saved,
+            (200, None) => Self::Read(response.revision),
+            (404 | 409, _) => Self::Rejected(response.revision),
+            (status, _) => Self::Failed(status),
+        }
+    }
 }
 
 impl RealClient {
     pub const MAX_NAME_CHARS: usize = 64;
 
+    /// The number of programs that the server follows at once.
+    pub const MAX_COUNT: usize = 16;
+
     /// Returns the name in the parameters that `route` was parsed from. A blank one counts as none.
     pub fn name_in(
         route: &Route,
         parameters: &[(String, String)],
-    ) -> Result<Option<String>, CurlAnswer> {
+    ) -> Result<Option<String>, ApiResponse> {
         // A health check is no use of the store, and these two routes ignore all parameters.
         if matches!(route, Route::Cluster | Route::Health) {
             return Ok(None);
@@ -68,42 +105,11 @@ impl RealClient {
 
         let name = Parameters(parameters).optional("client").unwrap_or_default().trim();
         if name.chars().count() > Self::MAX_NAME_CHARS || name.contains(char::is_control) {
-            return Err(CurlAnswer::bad_request(format!(
+            return Err(ApiResponse::bad_request(format!(
                 "`client` must be a name of at most {} characters, without control characters",
                 Self::MAX_NAME_CHARS
             )));
         }
         Ok((!name.is_empty()).then(|| name.to_string()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn name_in(path: &str, name: &str) -> Result<Option<String>, CurlAnswer> {
-        let parameters = [("key".into(), "k".into()), ("client".into(), name.into())];
-        RealClient::name_in(&Route::parse(path, &parameters)?, &parameters)
-    }
-
-    #[test]
-    fn a_name_is_trimmed_and_a_blank_one_is_none() {
-        assert_eq!(name_in("get", " Åsa 2 "), Ok(Some("Åsa 2".to_string())));
-        assert_eq!(name_in("get", " "), Ok(None));
-    }
-
-    #[test]
-    fn a_health_check_has_no_name() {
-        assert_eq!(name_in("health", "Ada"), Ok(None));
-    }
-
-    #[test]
-    fn a_name_that_is_too_long_or_has_a_line_break_is_rejected() {
-        assert!(name_in("get", &"ü".repeat(64)).is_ok());
-
-        for name in ["ü".repeat(65), "A\nda".to_string()] {
-            let response = name_in("get", &name).unwrap_err();
-            assert!(response.status == 400 && response.body.contains("at most 64 characters"));
-        }
     }
 }
