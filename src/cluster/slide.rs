@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use kvorum_board::Naming;
 use kvorum_playground::view::NodeView;
 use kvorum_render::geometry::clients::ClientNeeds;
 use kvorum_render::geometry::layout::Rect;
 use kvorum_render::geometry::slide::{
     CardRows, LOG_FONT_SIZE, SlideNeeds, log_columns_for, log_row_height,
 };
+use kvorum_solver::Naming;
 use web_sys::PointerEvent;
 use yew::{Callback, Html, Properties, component, html, use_callback};
 

@@ -3,9 +3,9 @@
 
 use std::rc::Rc;
 
-use kvorum_board::Naming;
 use kvorum_playground::view::{FailedCheck, NodeView, Subject};
 use kvorum_raft::NodeId;
+use kvorum_solver::Naming;
 use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
 

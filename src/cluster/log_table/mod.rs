@@ -22,13 +22,13 @@ mod row;
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvorum_board::Naming;
 use kvorum_playground::view::{NodeView, Part, Subject};
 use kvorum_raft::NodeId;
 use kvorum_render::content::log_marks::MarkSources;
 use kvorum_render::content::log_table::{Column, ColumnKind, TableLayout, TableSpace};
 use kvorum_render::format::decimals::Rem;
 use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, side_letter};
+use kvorum_solver::Naming;
 use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
 use yew::{
     Callback, Html, Properties, TargetCast, component, html, use_mut_ref, use_node_ref,
