@@ -92,11 +92,14 @@ impl TimerRing {
             return;
         }
 
-        let style = match reset {
-            Some(reset) => format!("--glow:{percent};--glow-color:var(--term-{})", hue(reset.term)),
-            None => String::new(),
+        let _ = match reset {
+            Some(reset) if percent > 0 => {
+                let style =
+                    format!("--glow:{percent};--glow-color:var(--term-{})", hue(reset.term));
+                self.element.set_attribute("style", &style)
+            }
+            _ => self.element.remove_attribute("style"),
         };
-        let _ = self.element.set_attribute("style", &style);
         self.glow_percent = percent;
     }
 }
