@@ -39,8 +39,12 @@ module.exports = {
       width: ["600px", "900px", "1200px", "1800px"],
       height: ["560px", "800px"],
     },
-    // With `:has()` on an ancestor of the cards, Chromium often restyles all of them at once.
-    "selector-disallowed-list": [/\.(stage|cards)(\[[^\]]*\])*:has\(/],
+    "selector-disallowed-list": [
+      // With `:has()` on an ancestor or sibling of the cards, Chromium restyles many at once.
+      /\.(stage|cards|links)(\[[^\]]*\])*:has\(/,
+      // Chromium pools whatever follows any `:has()`, and restyles it in each card that changes.
+      /:has\(.*\)[^,()]* (\*|span|:not\([^()]*\))$/,
+    ],
     // This rule compares selectors that can't match the same element, such as `.a p` and `.b > p`.
     "no-descending-specificity": null,
     // Safari still needs the prefix for these.

@@ -154,7 +154,7 @@ fn play_button(session: &Session, is_playing: bool) -> Html {
             title={format!("{label} (Space)")}
         >
             { icon(icon_path) }
-            <span>{ label }</span>
+            <span class="play-label">{ label }</span>
         </button>
     }
 }
