@@ -22,11 +22,10 @@ mod timestamp;
 
 use std::fmt;
 
-use kvorum_trace::cluster::Cluster;
 use kvorum_trace::format::{
     MAX_TRACE_BYTES, System, TraceError, TraceEvent, TraceEventKind, is_native_trace,
 };
-use kvorum_trace::{Dialect, Observation, TimePrecision};
+use kvorum_trace::{Cluster, Dialect, Observation, TimePrecision};
 
 use self::collector_wrappers::Original;
 use self::formats::{Format, groups};
@@ -142,7 +141,7 @@ impl fmt::Display for ImportError {
 
 impl std::error::Error for ImportError {}
 
-/// Whether `text` is in a format that [`read`] and [`import`] support.
+/// Whether `text` is a log in a format that can be imported without custom patterns.
 pub fn is_log(text: &str) -> bool {
     Format::detect(text).is_some() || collector_wrappers::original(text).is_some()
 }
@@ -162,7 +161,7 @@ pub fn open(text: &str) -> Result<Observation, TraceError> {
 }
 
 /// Converts one log to a trace. Fails at the first unreadable line, or if no line is understood.
-pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
+fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
     if text.len() > MAX_TRACE_BYTES {
         return Err(TraceError::TooLong);
     }
@@ -171,12 +170,6 @@ pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
         Err(ImportError::Line { line, why, .. }) => Err(TraceError::Line(line, why)),
         Err(ImportError::Unknown | ImportError::NoSuchRun(_)) => Err(TraceError::Empty),
     }
-}
-
-/// Merges a cluster's logs into a trace. All files are read in the first format that's recognized.
-/// Fails at the first unreadable line, or if no line is understood.
-pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
-    import_with_omissions(files, options).map(|(import, _)| import)
 }
 
 /// Imports files that were dropped onto the app together, or returns `None` if they aren't logs.
@@ -202,8 +195,7 @@ pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
     }
 }
 
-/// Like [`import`], but adds the note about whole seconds, for callers that don't show
-/// [`Omissions`].
+/// Imports files for a caller that doesn't show [`Omissions`], so whole seconds need a note.
 fn import_with_all_notes(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     let (mut import, omissions) = import_with_omissions(files, options)?;
     if omissions.lacks_fractions {
@@ -212,7 +204,9 @@ fn import_with_all_notes(files: &[LogFile<'_>], options: &Options) -> Result<Imp
     Ok(import)
 }
 
-/// Like [`import`], but also returns what was left out of the trace.
+/// Merges a cluster's logs into a trace, and also returns what was left out. All files are read in
+/// the first format that's recognized. Fails at the first unreadable line, or if no line is
+/// understood.
 pub fn import_with_omissions(
     files: &[LogFile<'_>],
     options: &Options,

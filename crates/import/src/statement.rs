@@ -2,9 +2,8 @@
 //! [`Statement`]s and collect them in [`ParsedLogs`], from which `merge/` builds a trace.
 
 use kvorum_sim::cluster::MAX_NODES;
-use kvorum_trace::format::symptom::SymptomKind;
 use kvorum_trace::format::{Fate, Report, Role, TraceAnswer};
-use kvorum_trace::{Kind, RaftMessage};
+use kvorum_trace::{Kind, RaftMessage, SymptomKind};
 
 use super::line_notes::{LineCorrection, LineNotes};
 use super::{LogFile, lines};

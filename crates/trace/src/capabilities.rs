@@ -293,13 +293,3 @@ const UNPREDICTABLE_NUMBERS: UnsupportedCommand = UnsupportedCommand(
     "terms and indexes are unpredictable in a real cluster; check the leader, a value, or a \
      response instead",
 );
-
-/// Checks that an etcd cluster that Kvorum started supports `action`.
-pub fn check_action(action: &Action) -> Result<(), UnsupportedCommand> {
-    System::Etcd.check_action(action)
-}
-
-/// Checks that an etcd cluster that Kvorum started supports `command`.
-pub fn check_command(command: &Command) -> Result<(), UnsupportedCommand> {
-    System::Etcd.check_command(command)
-}

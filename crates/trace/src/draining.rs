@@ -1,7 +1,7 @@
 //! Moves the items out of a large vector, freeing its memory along the way.
 //!
-//! An import turns lines into statements, steps, and events. `Vec::into_iter` frees its memory only
-//! at the end, so each stage would need room for both its input and its output.
+//! `Vec::into_iter` frees its memory only at the end, so converting a long trace or log from one
+//! form to the next would need room for both forms at once.
 
 /// The vector shrinks only when that frees at least this many bytes.
 const MIN_SHRINK_BYTES: usize = 256 << 10;

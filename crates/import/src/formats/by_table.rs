@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_trace::format::symptom::SymptomKind;
+use kvorum_trace::SymptomKind;
 
 use super::false_leaders;
 use super::groups::{

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_trace::format::symptom::SymptomKind;
+use kvorum_trace::SymptomKind;
 
 use crate::statement::{Fact, NameId, ParsedLogs};
 

@@ -8,7 +8,7 @@
 //! systemd[1]: etcd.service: Main process exited, code=dumped, status=6/ABRT
 //! ```
 
-use kvorum_trace::format::symptom::SymptomKind;
+use kvorum_trace::SymptomKind;
 use serde_json::Value;
 
 use crate::{lines, timestamp};

@@ -23,8 +23,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use kvorum_trace::SymptomKind;
 use kvorum_trace::format::Role;
-use kvorum_trace::format::symptom::SymptomKind;
 
 use crate::statement::{Fact, NameId, ParsedLogs, Run, SourceLine, Statement};
 use crate::timestamp::SECOND;

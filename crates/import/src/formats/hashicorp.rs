@@ -13,10 +13,8 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_trace::Kind;
-use kvorum_trace::draining::draining;
-use kvorum_trace::format::symptom::SymptomKind;
 use kvorum_trace::format::{Report, Role};
+use kvorum_trace::{Kind, SymptomKind, draining};
 
 use super::hashicorp_lines::{ACQUIRED_LINE, LAST_LEADER_KEYS, LOST_LINE, WriterRole};
 use super::hashicorp_record::{

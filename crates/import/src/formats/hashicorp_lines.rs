@@ -1,7 +1,7 @@
 //! Lists the known log lines of all versions of hashicorp/raft (`raft.go`, `replication.go`, and
 //! `api.go`), along with the lines about leadership from the agents that embed it.
 
-use kvorum_trace::format::symptom::SymptomKind::{self, *};
+use kvorum_trace::SymptomKind::{self, *};
 
 use self::WriterRole::{Any, Candidate, Follower, Leader};
 

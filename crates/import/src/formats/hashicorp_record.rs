@@ -3,8 +3,8 @@
 //! A message may come as text, JSON, or `key=value` pairs. [`Record`] reduces all of these to the
 //! text that HashiCorp's logger, hclog, would write, so the other modules handle only that form.
 
+use kvorum_trace::SymptomKind;
 use kvorum_trace::format::Role;
-use kvorum_trace::format::symptom::SymptomKind;
 
 use super::fields::StructuredLine;
 use super::hashicorp_lines::{self, KnownLine, WriterRole};

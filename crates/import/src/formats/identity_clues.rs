@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_trace::format::symptom::SymptomKind;
+use kvorum_trace::SymptomKind;
 
 use super::hashicorp_lines::WriterRole;
 use super::hashicorp_record::{Record, servers};

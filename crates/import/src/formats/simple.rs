@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
-use kvorum_trace::cluster::requests::{MAX_CLIENTS, parse_request};
 use kvorum_trace::format::{Fate, Report, Role, TraceAnswer};
+use kvorum_trace::{MAX_CLIENTS, parse_request};
 use serde_json::{Map, Value};
 
 use crate::statement::{Fact, NameId, ParsedLogs, SourceLine};

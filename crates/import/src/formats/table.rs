@@ -1,8 +1,8 @@
 //! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the
 //! file format.
 
+use kvorum_trace::SymptomKind;
 use kvorum_trace::format::Role;
-use kvorum_trace::format::symptom::SymptomKind;
 
 use super::pattern::{Line, Pattern, PatternMatch, Placeholder};
 use crate::{lines, timestamp};

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_trace::format::symptom::SymptomKind;
 use kvorum_trace::format::{Report, Role};
-use kvorum_trace::{Entry, Kind, RaftMessage};
+use kvorum_trace::{Entry, Kind, RaftMessage, SymptomKind};
 
 use super::pattern::{PatternMatch, Placeholder};
 use super::table::Meaning;

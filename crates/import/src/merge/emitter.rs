@@ -10,10 +10,8 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Term};
 use kvorum_sim::check::{Evidence, Property};
 use kvorum_sim::cluster::Action;
-use kvorum_trace::draining::draining;
-use kvorum_trace::format::symptom::{Symptom, SymptomKind};
 use kvorum_trace::format::{Fate, Report, Role, SentMessage, System, TraceEvent, TraceEventKind};
-use kvorum_trace::{Interpreter, Kind, RaftMessage};
+use kvorum_trace::{Interpreter, Kind, RaftMessage, Symptom, SymptomKind, draining};
 
 use super::TraceMerger;
 use super::order::Step;

@@ -15,9 +15,8 @@ mod roster;
 mod streams;
 
 use kvorum_determinism::time::Time;
-use kvorum_trace::draining::draining;
 use kvorum_trace::format::{System, SystemInfo, TraceEvent, TraceEventKind};
-use kvorum_trace::{Dialect, TimePrecision};
+use kvorum_trace::{Dialect, TimePrecision, draining};
 
 use self::emitter::EventEmitter;
 use self::order::{ClockShift, Step};

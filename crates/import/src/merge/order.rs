@@ -11,9 +11,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use kvorum_trace::draining::draining;
 use kvorum_trace::format::{Role, System};
-use kvorum_trace::{Kind, RaftMessage};
+use kvorum_trace::{Kind, RaftMessage, draining};
 
 use super::streams::Stream;
 use crate::statement::{Fact, NameId, Statement};

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_trace::draining::draining;
+use kvorum_trace::draining;
 
 use super::streams::Stream;
 use crate::line_notes::{LineCorrection, LineNotes};

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_trace::draining::draining;
+use kvorum_trace::draining;
 use kvorum_trace::format::{Role, System};
 
 use super::{TraceMerger, overlapping_excerpts};

@@ -26,7 +26,7 @@ mod writers;
 use kvorum_playground::ViewSource;
 use kvorum_trace::{Cluster, LeaderChange, LeaderHistory, Observation};
 
-use crate::{Import, ImportError, LogFile, Options, import};
+use crate::{Import, ImportError, LogFile, Options, import_with_omissions};
 
 const NONE: [&str; 0] = [];
 
@@ -53,7 +53,7 @@ fn excerpt(name: &str) -> String {
 fn try_import(texts: &[impl AsRef<str>], options: &Options) -> Result<ReplayedImport, ImportError> {
     let names: Vec<_> = (1..=texts.len()).map(|number| format!("{number}.log")).collect();
     let files = names.iter().zip(texts).map(|(name, text)| LogFile { name, text: text.as_ref() });
-    let import = import(&files.collect::<Vec<_>>(), options)?;
+    let (import, _) = import_with_omissions(&files.collect::<Vec<_>>(), options)?;
     let mut cluster = Cluster::default();
     let mut event_log = Vec::new();
     for event in &import.events {

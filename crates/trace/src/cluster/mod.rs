@@ -13,7 +13,7 @@ pub(crate) mod inference;
 pub(crate) mod member;
 pub mod members;
 pub(crate) mod projection;
-pub mod requests;
+pub(crate) mod requests;
 mod status;
 mod traffic;
 mod visible_writes;
@@ -74,7 +74,7 @@ impl Cluster {
 
     /// Whether the nodes are known to run Raft. For a custom program, that's only the case once one
     /// of its nodes has revealed a role.
-    pub fn speaks_raft(&self) -> bool {
+    pub(super) fn speaks_raft(&self) -> bool {
         self.system() != System::Program || self.has_roles
     }
 
@@ -139,14 +139,6 @@ impl Cluster {
         flights.find(is_match).map(|flight| flight.id)
     }
 
-    /// The keys in the most up-to-date store. The leader's store is preferred in a tie.
-    pub fn keys(&self) -> Vec<&str> {
-        let newest =
-            self.members.values().max_by_key(|member| (member.last_applied, member.is_leader()));
-        let entries = newest.into_iter().flat_map(|member| &member.store.entries);
-        entries.map(|(key, _)| key.as_str()).collect()
-    }
-
     /// Lists each member's ID, a one-word state such as `leader` or `down`, and its term.
     pub fn states(&self) -> impl Iterator<Item = (NodeId, String, u64)> + '_ {
         self.members.iter().map(|(node, member)| {
@@ -187,14 +179,6 @@ impl Cluster {
     /// The reason that the linearizability checker gave up, if it did.
     pub fn undecided(&self) -> Option<MissingEvidence> {
         self.checkers.why_linearizability_gave_up()
-    }
-
-    /// A short description of each member, such as `n1 is down`.
-    pub fn words(&self) -> Vec<String> {
-        self.members
-            .iter()
-            .map(|(node, member)| format!("{node} {}", self.describe(member)))
-            .collect()
     }
 
     /// Describes a member's status or role in a phrase that follows its name, such as `is paused`.

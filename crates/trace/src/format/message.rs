@@ -1,7 +1,7 @@
 //! A Raft message between the nodes of a real cluster, and how the app displays it. Messages from
 //! every system are stored with the Raft-related fields of etcd's `raftpb.Message`.
 
-use kvorum_playground::view::{Shape, label_of_type};
+use kvorum_playground::view::Shape;
 use serde::{Deserialize, Serialize};
 
 /// The contents of a message. Unused fields keep their default values and aren't serialized.
@@ -153,36 +153,20 @@ impl Kind {
         }
     }
 
-    /// The name that etcd's source code uses for this type of message.
-    pub const fn name_in_etcd(self) -> &'static str {
-        match self {
-            Self::Prop => "MsgProp",
-            Self::App => "MsgApp",
-            Self::AppResp => "MsgAppResp",
-            Self::Vote => "MsgVote",
-            Self::VoteResp => "MsgVoteResp",
-            Self::Snap => "MsgSnap",
-            Self::Heartbeat => "MsgHeartbeat",
-            Self::HeartbeatResp => "MsgHeartbeatResp",
-            Self::TransferLeader => "MsgTransferLeader",
-            Self::TimeoutNow => "MsgTimeoutNow",
-            Self::ReadIndex => "MsgReadIndex",
-            Self::ReadIndexResp => "MsgReadIndexResp",
-            Self::PreVote => "MsgPreVote",
-            Self::PreVoteResp => "MsgPreVoteResp",
-            Self::Other => "another",
-        }
+    /// The name that etcd's source code uses for this type of message, such as `MsgAppResp`.
+    fn name_in_etcd(self) -> String {
+        if self == Self::Other { "another".to_string() } else { format!("Msg{self:?}") }
     }
 
     /// Whether only a leader sends this type of message.
-    pub const fn is_leaders(self) -> bool {
+    pub(crate) const fn is_leaders(self) -> bool {
         matches!(self, Self::App | Self::Heartbeat | Self::Snap | Self::TimeoutNow)
     }
 }
 
 impl RaftMessage {
     /// Returns the sender's current term, if the message reveals it.
-    pub fn term_of_sender(&self) -> Option<u64> {
+    pub(crate) fn term_of_sender(&self) -> Option<u64> {
         let term = match self.kind {
             // The request carries the term of the proposed election, which is the next one.
             Kind::PreVote => self.term.saturating_sub(1),
@@ -215,24 +199,9 @@ impl RaftMessage {
         }
     }
 
-    /// The label next to the message in the cluster view, such as `5-8` if it carries entries 5
-    /// through 8. Most types of message have an empty label.
-    pub fn label(&self) -> String {
-        match (self.kind, self.entries.first(), self.entries.last()) {
-            (Kind::PreVote | Kind::PreVoteResp, ..) => "pre".to_string(),
-            (Kind::Snap, ..) if self.index > 0 => self.index.to_string(),
-            (Kind::Other, ..) => label_of_type(&self.name),
-            (Kind::App, Some(first), Some(last)) if first.index == last.index => {
-                first.index.to_string()
-            }
-            (Kind::App, Some(first), Some(last)) => format!("{}-{}", first.index, last.index),
-            _ => String::new(),
-        }
-    }
-
     /// Lists the message's fields for display, using the Raft paper's names where it has them.
     pub fn fields(&self) -> Vec<(&'static str, String)> {
-        let mut fields = vec![(ETCD_NAME_FIELD, self.kind.name_in_etcd().to_string())];
+        let mut fields = vec![(ETCD_NAME_FIELD, self.kind.name_in_etcd())];
 
         // etcd reuses `index` and `log_term` for different purposes.
         let (index_name, log_term_name) = match self.kind {

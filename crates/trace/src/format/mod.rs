@@ -5,7 +5,7 @@
 //! and fields are copied into `docs/reference/formats.md`.
 
 pub(crate) mod message;
-pub mod symptom;
+pub(crate) mod symptom;
 pub(crate) mod time_precision;
 
 use std::fmt;

@@ -1,18 +1,18 @@
 //! Symptoms, which are log lines about a node's health or about a decision that leads to an
 //! election.
 //!
-//! The trace format has no event for a symptom. Instead, the importer writes a `printed` event that
-//! puts a fixed phrase in front of the log line, as in `it can't reach n2: connection refused`, and
-//! [`Symptom::parse`] recognizes that phrase later. This makes the phrases part of the trace
+//! The trace format has no event for a symptom. Instead, `kvorum_import` writes a `printed` event
+//! that puts a fixed phrase in front of the log line, as in `it can't reach n2: connection refused`,
+//! and [`Symptom::parse`] recognizes that phrase later. This makes the phrases part of the trace
 //! format, so they must never be reworded.
 
 use std::fmt;
 
 use kvorum_raft::NodeId;
 
-/// What a log line says about the node that wrote it. [`SYMPTOMS`] spells out each variant.
+/// What a log line says about the node that wrote it. The `SYMPTOMS` table spells out each variant.
 ///
-/// The order matters. It must match that table, and [`Self::is_local_knowledge`] depends on it.
+/// The order matters. It must match that table, and `is_local_knowledge` depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SymptomKind {
     SlowDisk,
@@ -108,24 +108,24 @@ impl SymptomKind {
     }
 
     /// Whether this symptom is a delay, which a node only logs once it's over.
-    pub fn is_stall(self) -> bool {
+    pub(crate) fn is_stall(self) -> bool {
         matches!(self, Self::SlowDisk | Self::LateHeartbeat)
     }
 
     /// Whether this symptom could accompany any leader change, and so can't explain one.
-    pub fn is_consequence(self) -> bool {
+    pub(crate) fn is_consequence(self) -> bool {
         matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown)
             || self.is_local_knowledge()
     }
 
     /// Whether the event log highlights this symptom as a problem.
-    pub fn is_problem(self) -> bool {
+    pub(crate) fn is_problem(self) -> bool {
         self != Self::AddedPeer && !self.is_consequence()
     }
 
     /// Whether this symptom only shows what the node that logged it knew, and so is never listed as
     /// a clue to a leader change. The enum declares all such symptoms last, starting at `NoLeader`.
-    pub fn is_local_knowledge(self) -> bool {
+    pub(crate) fn is_local_knowledge(self) -> bool {
         self >= Self::NoLeader
     }
 }
@@ -133,7 +133,7 @@ impl SymptomKind {
 impl Symptom {
     /// Recognizes the symptom at the start of a `printed` line, such as
     /// `it can't reach n2: connection refused`. Returns `None` for an ordinary line.
-    pub fn parse(line: &str) -> Option<Self> {
+    pub(crate) fn parse(line: &str) -> Option<Self> {
         // Every phrase starts this way, so most lines can skip the search.
         if !line.starts_with("it") {
             return None;
@@ -150,13 +150,13 @@ impl Symptom {
 
 /// Extracts the leader's name from the printed line for a [`SymptomKind::NewLeader`] symptom. The
 /// name is the last word, apart from the line's location, which may follow in parentheses.
-pub fn announced_leader_name(line: &str) -> &str {
+pub(crate) fn announced_leader_name(line: &str) -> &str {
     let announcement = line.split(" (").next().unwrap_or(line);
     announcement.rsplit(' ').next().unwrap_or(announcement)
 }
 
 impl fmt::Display for Symptom {
-    /// Writes the phrase that [`Symptom::parse`] recognizes, such as `it can't reach n2`.
+    /// Writes the phrase that `Symptom::parse` recognizes, such as `it can't reach n2`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (_, _, phrase) = SYMPTOMS[self.kind as usize];
         let mentions_peer = phrase.ends_with(' ');

@@ -18,7 +18,8 @@ pub const TRACE_MARK: &str = "trace=";
 const VERSION: &str = "1";
 
 impl Observation {
-    /// Opens a trace file, and starts playing from the beginning.
+    /// Opens a trace file, and starts playing from the beginning. If the file may be another
+    /// system's log, use `kvorum_import::open` instead.
     pub fn of_file(text: &str) -> Result<Self, TraceError> {
         Self::read_with(format::read, text)
     }

@@ -8,11 +8,12 @@ use kvorum_script::parse_command;
 use kvorum_sim::cluster::Action;
 
 use super::{LEADER_KILLED, observe_live};
-use crate::{Observation, ServerCommand, check_command, format};
+use crate::format::System;
+use crate::{Observation, ServerCommand};
 
 #[test]
 fn a_recording_disables_the_actions_that_a_live_cluster_allows() {
-    let recording = Observation::of_events(format::read(LEADER_KILLED).unwrap()).unwrap();
+    let recording = Observation::of_file(LEADER_KILLED).unwrap();
     let permission = recording.permission().unwrap();
     let live = observe_live(LEADER_KILLED);
 
@@ -44,7 +45,7 @@ fn etcd_rejects_commands_that_need_the_simulator() {
         "at 1s kill n1",
     ] {
         let command = parse_command(line).unwrap().unwrap();
-        assert!(check_command(&command).is_err(), "{line}");
+        assert!(System::Etcd.check_command(&command).is_err(), "{line}");
     }
 }
 

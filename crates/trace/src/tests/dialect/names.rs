@@ -173,7 +173,8 @@ fn only_the_last_64_entries_of_a_long_request_are_read() {
     let (_, message) = watcher.send(1, 2, &body);
 
     // The request is treated as if it began after entry 936.
-    assert_eq!(message.label(), "937-1000");
+    assert_eq!(message.kind, Kind::App);
+    assert!(message.entries.iter().map(|entry| entry.index).eq(937..=1_000));
     assert_eq!(message.index, 936);
     assert_eq!(message.log_term, 1);
 }
