@@ -20,6 +20,7 @@
 //! - `capabilities.rs` defines which commands each kind of system supports.
 //! - `twin.rs` starts a simulated cluster alongside a real one.
 
+mod bounded;
 mod capabilities;
 mod causes;
 mod checks;

@@ -7,15 +7,14 @@
 //!
 //! This file holds the recorded causes, and `election_update.rs` explains the differences.
 
-use std::collections::BTreeMap;
-
-use kvorum_determinism::bounded::keep_last;
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::jobs::causality::graph::CauseRef;
 use kvorum_raft::{NodeId, Note};
 
 use super::election_update::NodeUpdate;
 use super::faults::Faults;
 use super::{Arrival, Event, note_detail};
+use crate::bounded::keep_highest;
 use crate::cluster::member::Member;
 use crate::format::Role;
 use crate::format::message::Kind;
@@ -26,7 +25,7 @@ const MAX_CANDIDACIES: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Elections {
-    nodes: BTreeMap<NodeId, ElectionState>,
+    nodes: SortedMap<NodeId, ElectionState>,
 }
 
 /// A node's last known election state, with the cause of each part.
@@ -37,9 +36,9 @@ pub(super) struct ElectionState {
     pub(super) last_vote: Option<Vote>,
     /// The node's recent votes for itself, by term. Older ones are needed because a voter may
     /// respond after the candidate has moved on.
-    candidacies: BTreeMap<u64, CauseRef>,
+    candidacies: SortedMap<u64, CauseRef>,
     /// The votes or pre-votes that the node has received in its current role, by voter.
-    pub(super) votes_received: BTreeMap<NodeId, CauseRef>,
+    pub(super) votes_received: SortedMap<NodeId, CauseRef>,
     pub(super) highest_term_received: Option<ReceivedTerm>,
     /// The last leader that the node heard from, and the number of the event that sent the message.
     pub(super) last_leader_contact: Option<(NodeId, u64)>,
@@ -72,11 +71,11 @@ impl Elections {
         leadership: &Leadership,
     ) {
         if let Some(arrival) = arrival {
-            self.nodes.entry(arrival.to).or_default().record_arrival(event, arrival);
+            self.nodes.or_default(arrival.to).record_arrival(event, arrival);
         }
 
         for (&id, member) in &event.cluster.members {
-            let state = self.nodes.entry(id).or_default();
+            let state = self.nodes.or_default(id);
 
             // A status can reveal a new leader even though we saw no message from it.
             if let Some(leader) = member.leader
@@ -99,7 +98,7 @@ impl Elections {
                 && vote.candidate == id
             {
                 state.candidacies.insert(vote.term, vote.cause.clone());
-                keep_last(&mut state.candidacies, MAX_CANDIDACIES);
+                keep_highest(&mut state.candidacies, MAX_CANDIDACIES);
             }
             self.nodes.insert(id, state);
         }

@@ -333,7 +333,7 @@ impl NodeUpdate<'_> {
         if !self.has_majority() {
             for voter in self.event.cluster.members.keys() {
                 if let Some(vote) = self.others.vote_for(*voter, self.id, self.member.term) {
-                    self.state.votes_received.entry(*voter).or_insert(vote);
+                    self.state.votes_received.or_insert_with(*voter, || vote);
                 }
             }
         }

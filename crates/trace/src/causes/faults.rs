@@ -1,7 +1,6 @@
 //! Tracks the faults that can explain a node's behavior: stops, restarts, cut links, and drops.
 
-use std::collections::BTreeMap;
-
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CauseRef};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
@@ -12,12 +11,12 @@ use crate::format::{System, TraceEventKind};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
     /// Each node's latest kill, wipe, pause, or exit. The node may be running again.
-    stops: BTreeMap<NodeId, CauseRef>,
-    restarts: BTreeMap<NodeId, CauseRef>,
+    stops: SortedMap<NodeId, CauseRef>,
+    restarts: SortedMap<NodeId, CauseRef>,
     /// The fault that cut each link that is currently down.
-    cuts: BTreeMap<(NodeId, NodeId), CauseRef>,
+    cuts: SortedMap<(NodeId, NodeId), CauseRef>,
     /// The last time that a message from a leader was dropped on each link.
-    drops: BTreeMap<(NodeId, NodeId), CauseRef>,
+    drops: SortedMap<(NodeId, NodeId), CauseRef>,
 }
 
 impl Faults {
@@ -49,10 +48,9 @@ impl Faults {
                 // This is a network change. Links that were already cut keep their original cause.
                 (_, None) => {
                     let network_change = add_fault(None);
-                    self.cuts.retain(|link, _| event.cluster.cuts.contains(link));
-                    for link in &event.cluster.cuts {
-                        self.cuts.entry(*link).or_insert_with(|| network_change.clone());
-                    }
+                    let cause_of = |link| self.cuts.get(link).unwrap_or(&network_change).clone();
+                    self.cuts =
+                        event.cluster.cuts.iter().map(|link| (*link, cause_of(link))).collect();
                 }
             }
         }

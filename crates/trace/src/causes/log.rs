@@ -4,11 +4,10 @@
 //! explains the followers' copies. Their acknowledgments explain the leader's commit, which in turn
 //! explains the followers' commits.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use kvorum_determinism::bounded::keep_last;
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::store::{Command, Key};
@@ -18,6 +17,7 @@ use kvorum_sim::cluster::{Action, FactKind, RaftChange};
 use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, note_detail, unseen_cause};
+use crate::bounded::keep_highest;
 use crate::cluster::events::parse_action;
 use crate::cluster::member::Member;
 use crate::format::message::{Entry, Kind};
@@ -27,17 +27,17 @@ const MAX_RECORDS: usize = 256;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Entries {
-    nodes: BTreeMap<NodeId, LogCauses>,
+    nodes: SortedMap<NodeId, LogCauses>,
 }
 
 /// The causes of one node's log, keyed by log index.
 #[derive(Clone, Debug, Default)]
 struct LogCauses {
-    entries: BTreeMap<u64, KnownEntry>,
+    entries: SortedMap<u64, KnownEntry>,
     /// The event that advanced the commit index to each of its values.
-    commits: BTreeMap<u64, CauseRef>,
+    commits: SortedMap<u64, CauseRef>,
     /// The acknowledgments that the node received from each follower as the leader of `acks_term`.
-    acks: BTreeMap<NodeId, BTreeMap<u64, CauseRef>>,
+    acks: SortedMap<NodeId, SortedMap<u64, CauseRef>>,
     acks_term: u64,
 }
 
@@ -63,7 +63,7 @@ impl Entries {
         }
 
         for (&id, member) in &event.cluster.members {
-            let log = self.nodes.entry(id).or_default();
+            let log = self.nodes.or_default(id);
             let new_entries = log.unexplained_entries(member);
             log.forget_lost_state(member);
 
@@ -74,7 +74,7 @@ impl Entries {
             } else {
                 self.explain_replication(event, id, &new_entries)
             };
-            let log = self.nodes.entry(id).or_default();
+            let log = self.nodes.or_default(id);
             for (index, entry) in explained {
                 insert_bounded(&mut log.entries, index, entry);
             }
@@ -167,13 +167,13 @@ impl Entries {
         let Some(last) = Index::new(message.index) else { return };
 
         // Acknowledgments from another term may refer to entries that have since been replaced.
-        let log = self.nodes.entry(to).or_default();
+        let log = self.nodes.or_default(to);
         if log.acks_term != leader.term {
             log.acks_term = leader.term;
             log.acks.clear();
         }
 
-        let acks = log.acks.entry(from).or_default();
+        let acks = log.acks.or_default(from);
         if first_covering(acks, last.get()).is_none() {
             let detail = CausalDetail::Acknowledged { by: to, from, last };
             insert_bounded(acks, last.get(), event.add(detail, causes.content.clone()));
@@ -244,7 +244,7 @@ impl Entries {
         // Quote the event log's line about the commit if it has one.
         let state = format!("has committed entry {index}");
         let commit = event.add_fact_or_state(node, is_commit, &state, causes);
-        insert_bounded(&mut self.nodes.entry(node).or_default().commits, index.get(), commit);
+        insert_bounded(&mut self.nodes.or_default(node).commits, index.get(), commit);
     }
 }
 
@@ -315,18 +315,18 @@ fn parse_command(entry: &Entry) -> Option<Rc<Command>> {
 
 /// Returns the first commit or acknowledgment that covers `index`. Each one covers its own index
 /// and all earlier ones.
-fn first_covering(by_index: &BTreeMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
+fn first_covering(by_index: &SortedMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
     by_index.range(index..).next().map(|(_, cause)| cause.clone())
 }
 
 /// Inserts `record`, and drops the lowest indexes if there are more than `MAX_RECORDS`.
-fn insert_bounded<T>(by_index: &mut BTreeMap<u64, T>, index: u64, record: T) {
+fn insert_bounded<T>(by_index: &mut SortedMap<u64, T>, index: u64, record: T) {
     by_index.insert(index, record);
-    keep_last(by_index, MAX_RECORDS);
+    keep_highest(by_index, MAX_RECORDS);
 }
 
-fn remove_after<T>(by_index: &mut BTreeMap<u64, T>, index: u64) {
-    while by_index.last_key_value().is_some_and(|(last, _)| *last > index) {
-        by_index.pop_last();
+fn remove_after<T>(by_index: &mut SortedMap<u64, T>, index: u64) {
+    if let Some(next) = index.checked_add(1) {
+        by_index.split_off(&next);
     }
 }

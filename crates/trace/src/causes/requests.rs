@@ -7,10 +7,9 @@
 //! client sends a request to n1, and n2's trail has a later message from n1, we assume that this
 //! message carried the request.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvorum_determinism::bounded::keep_last;
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::NodeId;
@@ -21,6 +20,7 @@ use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
 use super::{Arrival, Event, unseen_cause};
+use crate::bounded::keep_highest;
 use crate::cluster::in_flight::Flight;
 use crate::format::message::Kind;
 
@@ -36,8 +36,8 @@ pub(super) type Trail = Vec<(NodeId, CauseRef)>;
 /// The requests that are waiting for a response, and the most recent response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
-    pending: BTreeMap<RequestId, Request>,
-    trails: BTreeMap<NodeId, Trail>,
+    pending: SortedMap<RequestId, Request>,
+    trails: SortedMap<NodeId, Trail>,
     last_response: Option<CauseRef>,
 }
 
@@ -73,16 +73,15 @@ impl Requests {
                     let sent = event.add(detail(), Vec::new());
                     let request = Request { operation, to: *to, sent, entry: None, replied: None };
                     self.pending.insert(*id, request);
-                    keep_last(&mut self.pending, MAX_PENDING);
+                    keep_highest(&mut self.pending, MAX_PENDING);
                 }
                 // A node sent its response.
                 FactKind::Request { id, hop: Hop::Answered { by }, .. } => {
-                    if let Some(request) = self.pending.get(id) {
-                        let causes = response_causes(request, *by);
-                        let replied = event.add_as(CauseKind::Server, detail(), causes);
-                        self.pending
-                            .entry(*id)
-                            .and_modify(|request| request.replied = Some(replied));
+                    let Some(request) = self.pending.get(id) else { continue };
+                    let causes = response_causes(request, *by);
+                    let replied = event.add_as(CauseKind::Server, detail(), causes);
+                    if let Some(request) = self.pending.get_mut(id) {
+                        request.replied = Some(replied);
                     }
                 }
                 // The client received the response, or gave up waiting.

@@ -4,11 +4,11 @@
 //! with them. Votes have to be inferred from messages. For example, if n1 sends RequestVote in term
 //! 4, then it has voted for itself, so granting n2's request in term 4 would be a second vote.
 
-use kvorum_determinism::bounded::keep_last;
 use kvorum_raft::{NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
 use super::{Checkers, ConflictingFact, EventStamp, MAX_REMEMBERED};
+use crate::bounded::keep_highest;
 
 impl Checkers {
     /// Counts a vote request as the candidate's vote for itself, unless candidates in this cluster
@@ -47,8 +47,8 @@ impl Checkers {
             self.coverage.votes += 1;
         }
 
-        let (first, first_seen) = *self.votes.entry((term, voter)).or_insert((candidate, when));
-        keep_last(&mut self.votes, MAX_REMEMBERED);
+        let (first, first_seen) = *self.votes.or_insert_with((term, voter), || (candidate, when));
+        keep_highest(&mut self.votes, MAX_REMEMBERED);
         if first == candidate {
             return;
         }
@@ -76,8 +76,8 @@ impl Checkers {
             self.coverage.elections += 1;
         }
 
-        let (first, first_seen) = *self.leaders.entry(term).or_insert((node, when));
-        keep_last(&mut self.leaders, MAX_REMEMBERED);
+        let (first, first_seen) = *self.leaders.or_insert_with(term, || (node, when));
+        keep_highest(&mut self.leaders, MAX_REMEMBERED);
         if first == node {
             return;
         }

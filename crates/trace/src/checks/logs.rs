@@ -20,10 +20,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvorum_determinism::bounded::keep_last;
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
 use super::{ConflictingFact, EventStamp};
+use crate::bounded::keep_highest;
 use crate::format::message::{Entry, Kind, RaftMessage};
 
 /// How many of the highest indexes we keep claims for, and how many terms we keep commits for.
@@ -34,7 +36,7 @@ const MAX_REMEMBERED: usize = 1_000;
 pub(super) struct LogChecker {
     claims_by_index: BTreeMap<u64, Vec<EntryClaim>>,
     /// The highest commit index that each term's leader has announced.
-    commits_by_term: BTreeMap<u64, Commit>,
+    commits_by_term: SortedMap<u64, Commit>,
 }
 
 /// What a leader's message says about one entry in that leader's log.
@@ -100,7 +102,7 @@ impl LogChecker {
         violations.extend(self.record_commit(commit, leader_term));
 
         keep_last(&mut self.claims_by_index, MAX_REMEMBERED);
-        keep_last(&mut self.commits_by_term, MAX_REMEMBERED);
+        keep_highest(&mut self.commits_by_term, MAX_REMEMBERED);
         violations
     }
 

@@ -19,8 +19,9 @@ mod external;
 mod logs;
 mod reports;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{CauseKind, CauseView, Contradiction, ContraryFact, Spot};
 use kvorum_raft::NodeId;
@@ -39,9 +40,9 @@ use super::format::message::{Kind, RaftMessage};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Checkers {
     /// The first leader that was seen in each recent term.
-    leaders: BTreeMap<u64, (NodeId, EventStamp)>,
+    leaders: SortedMap<u64, (NodeId, EventStamp)>,
     /// Maps a recent term and a voter to the first candidate that it was seen to vote for.
-    votes: BTreeMap<(u64, NodeId), (NodeId, EventStamp)>,
+    votes: SortedMap<(u64, NodeId), (NodeId, EventStamp)>,
     /// Whether candidates in this cluster also send RequestVote to themselves. If so, a request
     /// doesn't imply that the candidate has already voted for itself.
     candidates_request_own_vote: bool,
@@ -55,12 +56,12 @@ pub(super) struct Checkers {
     log_checker: LogChecker,
     coverage: Coverage,
     first_wiped_node: Option<NodeId>,
-    last_reports: BTreeMap<NodeId, ReportedState>,
+    last_reports: SortedMap<NodeId, ReportedState>,
     pub(super) linearizability: Linearizability,
     /// Whether we've stopped checking linearizability because the clients used too much data.
     pub(super) has_stopped_checking_clients: bool,
     /// The most recently completed write to a limited number of keys, for explaining a violation.
-    last_writes: BTreeMap<Key, ConflictingFact>,
+    last_writes: SortedMap<Key, ConflictingFact>,
     /// Every key to which a write has completed.
     written_keys: BTreeSet<Key>,
     /// The pending requests that could find a value from before the trace began.

@@ -3,9 +3,9 @@
 //! `Cluster::apply` is the entry point. This file handles the events about members, processes, and
 //! faults, and `traffic.rs` handles those about messages and requests.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::NodeId;
 use kvorum_script::{Command, parse_command};
 use kvorum_sim::cluster::{Action, DiskRecovery, FactKind, Fault, MessageRef, Status as Process};
@@ -75,7 +75,7 @@ impl Cluster {
             TraceEventKind::Health(health) => {
                 let node = NodeId(health.node);
                 let now = self.event_facts.now;
-                let member = self.members.entry(node).or_insert_with(|| Member::new(now));
+                let member = self.members.or_insert_with(node, || Member::new(now));
                 member.apply_health(health, &mut self.event_facts);
             }
             TraceEventKind::Stored { node, entries, len, digest } => {
@@ -159,7 +159,7 @@ impl Cluster {
 
         for node in voters.iter().chain(&learners) {
             self.removed.remove(node);
-            self.members.entry(*node).or_insert_with(|| Member::new(self.event_facts.now));
+            self.members.or_insert_with(*node, || Member::new(self.event_facts.now));
         }
         self.voters = voters;
         self.learners = learners;
@@ -192,7 +192,7 @@ impl Cluster {
     fn start_process(&mut self, node: NodeId) {
         let is_new = !self.members.contains_key(&node);
         let now = self.event_facts.now;
-        self.members.entry(node).or_insert_with(|| Member::new(now)).mark_started(now);
+        self.members.or_insert_with(node, || Member::new(now)).mark_started(now);
 
         if is_new && !self.voters.is_empty() {
             self.event_facts.add(FactKind::Started(node));
@@ -330,11 +330,11 @@ pub(crate) fn parse_action(line: &str) -> Option<Action> {
 fn cuts_between(
     groups: &[Vec<NodeId>],
     nodes: impl Iterator<Item = NodeId>,
-) -> BTreeSet<(NodeId, NodeId)> {
+) -> SortedSet<(NodeId, NodeId)> {
     let nodes: Vec<_> = nodes.collect();
     let group_of = |node: NodeId| groups.iter().position(|group| group.contains(&node));
 
-    let mut cuts = BTreeSet::new();
+    let mut cuts = SortedSet::new();
     for &from in &nodes {
         for &to in &nodes {
             if group_of(from) != group_of(to) {

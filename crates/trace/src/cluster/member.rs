@@ -1,13 +1,14 @@
 //! What we know about one member of an observed cluster, including the visible part of its log.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use kvorum_determinism::bounded::keep_last;
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::Time;
 use kvorum_raft::{Index, NodeId, Position, Term};
 use kvorum_sim::cluster::Status;
 
+use crate::bounded::keep_highest;
 use crate::format::message::{Entry, RaftMessage};
 use crate::format::{Health, Role};
 
@@ -30,7 +31,7 @@ pub(crate) struct Member {
     pub(crate) voted_for: Option<NodeId>,
     pub(crate) leader: Option<NodeId>,
     /// The votes that have reached this member as a candidate, including its own.
-    pub(crate) votes: BTreeSet<NodeId>,
+    pub(crate) votes: SortedSet<NodeId>,
     /// The end of the member's log, according to its latest vote or pre-vote request.
     pub(crate) campaign_log_end: EntryId,
     /// The term for which the member last requested pre-votes.
@@ -41,7 +42,7 @@ pub(crate) struct Member {
     /// The index of the last entry in the latest snapshot that the member received.
     pub(crate) snapshot: u64,
     /// The highest index that each follower has acknowledged to this member as the leader.
-    pub(crate) match_indexes: BTreeMap<NodeId, u64>,
+    pub(crate) match_indexes: SortedMap<NodeId, u64>,
     pub(crate) became_leader_at: Time,
     /// The last term in which this member was still a leader while a later term also had one.
     pub(crate) replaced_in_term: Option<u64>,
@@ -89,14 +90,14 @@ impl Member {
             term: 0,
             voted_for: None,
             leader: None,
-            votes: BTreeSet::new(),
+            votes: SortedSet::new(),
             campaign_log_end: EntryId::default(),
             pre_vote_term: 0,
             log: Log::default(),
             commit_index: 0,
             last_applied: 0,
             snapshot: 0,
-            match_indexes: BTreeMap::new(),
+            match_indexes: SortedMap::new(),
             became_leader_at: now,
             replaced_in_term: None,
             timer_reset_at: now,
@@ -220,7 +221,7 @@ pub(crate) struct Truncation {
 /// see any.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Log {
-    entries: BTreeMap<u64, Arc<Entry>>,
+    entries: SortedMap<u64, Arc<Entry>>,
     last: u64,
 }
 
@@ -283,7 +284,7 @@ impl Log {
         }
 
         self.entries.insert(entry.index, Arc::clone(entry));
-        keep_last(&mut self.entries, MAX_ENTRIES);
+        keep_highest(&mut self.entries, MAX_ENTRIES);
         self.last = self.last.max(entry.index);
         truncation
     }

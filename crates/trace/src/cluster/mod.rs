@@ -18,8 +18,9 @@ mod status;
 mod traffic;
 mod visible_writes;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MessageEnd;
 use kvorum_raft::{MessageKind, NodeId};
@@ -42,11 +43,11 @@ pub struct Cluster {
     /// The number of trace events that have been applied.
     pub(super) events_applied: usize,
     pub(super) system_info: SystemInfo,
-    pub(super) members: BTreeMap<NodeId, Member>,
+    pub(super) members: SortedMap<NodeId, Member>,
     pub(super) voters: Vec<NodeId>,
     pub(super) learners: Vec<NodeId>,
-    pub(super) removed: BTreeSet<NodeId>,
-    pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
+    pub(super) removed: SortedSet<NodeId>,
+    pub(super) cuts: SortedSet<(NodeId, NodeId)>,
     pub(super) flights: BTreeMap<u64, Flight>,
     pub(super) requests: Requests,
     pub(super) checkers: Checkers,

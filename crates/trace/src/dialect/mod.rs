@@ -22,6 +22,7 @@ mod text;
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::excerpt;
 use serde_json::Value;
 
@@ -37,7 +38,7 @@ pub struct Dialect {
     /// Normalized type names, which add to the built-in ones and take precedence over them.
     types: BTreeMap<String, Meaning>,
     /// Normalized field names, which replace the built-in ones for that field.
-    fields: BTreeMap<Field, Vec<String>>,
+    fields: SortedMap<Field, Vec<String>>,
     /// Whether the program numbers its log from 0 or from 1, if that's known.
     first_index: Option<i64>,
 }

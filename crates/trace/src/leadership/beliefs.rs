@@ -11,9 +11,9 @@
 //! and an etcd follower logs its new leader. A hashicorp/raft follower finds its leader silently,
 //! so its time as a follower counts only if its next timeout says that it had no leader.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
@@ -148,7 +148,7 @@ pub(crate) struct Knowledge {
 }
 
 /// Each node's phases, oldest first.
-pub(crate) type Phases = BTreeMap<NodeId, Vec<Phase>>;
+pub(crate) type Phases = SortedMap<NodeId, Vec<Phase>>;
 
 impl Knowledge {
     pub(crate) fn follows(&self, leader: NodeId) -> bool {

@@ -29,8 +29,7 @@ mod change;
 pub(crate) mod clue;
 mod new_leader;
 
-use std::collections::BTreeMap;
-
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
@@ -63,8 +62,8 @@ pub(crate) fn changes_and_phases<'a>(
     let mut phases = Phases::new();
     for (event, event_number) in events.zip(1..) {
         changes.extend(leadership.record_event(event, event_number));
-        for (node, knowledge) in &mut leadership.nodes {
-            phases.entry(*node).or_default().extend(knowledge.finished_phase.take());
+        for (node, knowledge) in leadership.nodes.iter_mut() {
+            phases.or_default(*node).extend(knowledge.finished_phase.take());
         }
     }
 
@@ -73,7 +72,7 @@ pub(crate) fn changes_and_phases<'a>(
     changes.extend(leadership.latest_change.into_iter().chain(unresolved_loss));
     for (node, mut knowledge) in leadership.nodes {
         knowledge.finish_phase();
-        phases.entry(node).or_default().extend(knowledge.finished_phase);
+        phases.or_default(node).extend(knowledge.finished_phase);
     }
     phases.values_mut().for_each(merge_repeated_phases);
 
@@ -106,7 +105,7 @@ pub(crate) struct Leadership {
     stepped_down_at: Option<Time>,
     /// When a follower gave up on the leader, and which follower it was.
     given_up: Option<(Time, NodeId)>,
-    nodes: BTreeMap<NodeId, Knowledge>,
+    nodes: SortedMap<NodeId, Knowledge>,
     /// The last report that included a role or a leader.
     last_report: Report,
     /// How long the node of `last_report` had been without a leader when it made the report.
@@ -114,11 +113,11 @@ pub(crate) struct Leadership {
     open_elections: OpenElections,
     resolution: TimePrecision,
     /// Each node's *campaign*, which is its timeouts and candidacies since it last knew a leader.
-    campaigns: BTreeMap<NodeId, Series<Time>>,
+    campaigns: SortedMap<NodeId, Series<Time>>,
     /// When each node last rejected a candidate because it still had a leader.
-    rejections: BTreeMap<NodeId, Time>,
+    rejections: SortedMap<NodeId, Time>,
     /// The symptoms that each node has logged since the latest change.
-    clues: BTreeMap<(NodeId, Symptom), Series<Clue>>,
+    clues: SortedMap<(NodeId, Symptom), Series<Clue>>,
     latest_change: Option<LeaderChange>,
     /// Whether the leader that was replaced in the latest change has shown no sign of knowing it.
     is_predecessor_unaware: bool,
@@ -161,7 +160,7 @@ impl Leadership {
         };
 
         let clue = Clue { at: self.now, node, event_number: number, symptom, fact };
-        self.nodes.entry(node).or_default().add_clue(&clue);
+        self.nodes.or_default(node).add_clue(&clue);
         if !is_announcement && !symptom.kind.is_local_knowledge() {
             self.add_clue(clue);
         }
@@ -218,7 +217,7 @@ impl Leadership {
             self.track_elections(report);
             report.leader.and_then(|leader| self.on_reported_leader(node, NodeId(leader), term))
         };
-        self.nodes.entry(node).or_default().add_report(self.now, report);
+        self.nodes.or_default(node).add_report(self.now, report);
         previous_change
     }
 

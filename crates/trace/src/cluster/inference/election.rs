@@ -4,8 +4,7 @@
 //! from Figure 2 of the paper on what we know about both nodes. If none of them fails, the event
 //! log doesn't mention the denial.
 
-use std::collections::BTreeSet;
-
+use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{NodeId, Note, RefusedVote, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
 
@@ -26,7 +25,7 @@ impl Inference<'_> {
 
         member.role = Some(Role::PreCandidate);
         member.leader = None;
-        member.votes = BTreeSet::from([node]);
+        member.votes = SortedSet::from([node]);
         member.campaign_log_end = EntryId::named_in(request);
         member.pre_vote_term = request.term;
 
@@ -55,7 +54,7 @@ impl Inference<'_> {
 
         member.timer_reset_at = now;
         member.role = Some(Role::Candidate);
-        member.votes = BTreeSet::from([node]);
+        member.votes = SortedSet::from([node]);
         member.voted_for = Some(node);
 
         let term = Term(request.term);

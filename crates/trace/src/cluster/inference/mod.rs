@@ -28,8 +28,7 @@
 mod election;
 mod replication;
 
-use std::collections::BTreeMap;
-
+use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::{Agreement, NodeId, Note, QuorumCount, StepDown, Term, majority};
 use kvorum_sim::cluster::Status;
 
@@ -45,7 +44,7 @@ pub(crate) struct Inference<'a> {
     pub(crate) about: &'a SystemInfo,
     pub(crate) voters: &'a [NodeId],
     pub(crate) knows_voters: bool,
-    pub(crate) members: &'a mut BTreeMap<NodeId, Member>,
+    pub(crate) members: &'a mut SortedMap<NodeId, Member>,
     pub(crate) requests: &'a mut Requests,
     pub(crate) event_facts: &'a mut EventFacts,
 }
@@ -54,7 +53,7 @@ impl Inference<'_> {
     /// Updates the sender's term, role, and log with whatever its message reveals about them.
     pub(crate) fn on_send(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
         let now = self.event_facts.now;
-        let sender = self.members.entry(from).or_insert_with(|| Member::new(now));
+        let sender = self.members.or_insert_with(from, || Member::new(now));
 
         // Unlike etcd, another program may send messages that say nothing about its Raft state, or
         // restart without its saved state.

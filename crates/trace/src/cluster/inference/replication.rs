@@ -106,7 +106,7 @@ impl Inference<'_> {
         }
 
         if !response.reject && follower != leader {
-            let match_index = member.match_indexes.entry(follower).or_default();
+            let match_index = member.match_indexes.or_default(follower);
             *match_index = response.index.max(*match_index);
         } else if self.about.system.is_etcd() {
             // etcd goes back to the follower's hint, and at least to before the rejected index.

@@ -12,6 +12,7 @@ mod responses;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_playground::view::excerpt;
 use serde_json::Value;
 
@@ -48,9 +49,9 @@ struct History {
     request_order: VecDeque<(Link, String)>,
     /// The term and the candidate of each recent election.
     elections: BTreeSet<(u64, u32)>,
-    latest_vote_requests: BTreeMap<Link, Request>,
+    latest_vote_requests: SortedMap<Link, Request>,
     /// The fields that `track_omission` has seen in a message.
-    seen_fields: BTreeSet<Field>,
+    seen_fields: SortedSet<Field>,
     uses_pre_vote: bool,
     /// Whether the program's pre-vote responses can be told apart from its vote responses.
     marks_pre_vote_responses: bool,

@@ -6,8 +6,9 @@
 //! group the messages by sender and number, and keep the groups that fit this pattern.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use kvorum_determinism::sorted::SortedSet;
 use serde_json::Value;
 
 use super::sample::{Sample, field_names, type_names};
@@ -76,7 +77,7 @@ impl<'a> LeaderTerm<'a> {
             before.iter().filter(|sample| self.is_from_leader(sample)).collect();
         let types_sent_after =
             type_names(after.iter().filter(|sample| self.is_from_leader(sample)));
-        let followers: BTreeSet<u32> = self.appends.iter().map(|append| append.to).collect();
+        let followers: SortedSet<u32> = self.appends.iter().map(|append| append.to).collect();
 
         let was_sent = |type_name: &str, to: u32| {
             sent_before.iter().any(|sample| sample.type_name == type_name && sample.to == to)

@@ -12,13 +12,14 @@
 //! A single violation rules a field out. A field that merely hasn't broken a rule yet may fit by
 //! coincidence, so a guess counts as proven only after its fields have also behaved distinctively.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use serde_json::Value;
 
 use super::LearnedNames;
 use super::leader_term::{LeaderTerm, MIN_ENTRIES};
-use super::sample::{MAX_NAMES, field_names, is_quotable};
+use super::sample::{MAX_NAMES, field_names, first_names, is_quotable};
 use crate::dialect::fields::integer;
 use crate::dialect::names::{Field, Meaning, Rpc};
 use crate::dialect::text;
@@ -157,22 +158,16 @@ fn guess_entry_fields<'a>(leader_term: &LeaderTerm<'a>) -> Vec<EntryFields<'a>> 
     let appends = leader_term.appends.iter().copied();
     let entries: Vec<&Value> = appends.flat_map(|append| leader_term.entries(append)).collect();
 
-    let mut command = None;
-    let mut numeric_fields = BTreeSet::new();
-    for (name, value) in entries.iter().copied().filter_map(Value::as_object).flatten() {
-        if !is_quotable(name) {
-            continue;
-        }
-        if command.is_none() && text::contains_operation(value) {
-            command = Some(name.as_str());
-        }
-        if value.is_number() {
-            numeric_fields.insert(name.as_str());
-        }
-    }
+    let names_where = |is_wanted: fn(&Value) -> bool| {
+        let fields = entries.iter().copied().filter_map(Value::as_object).flatten();
+        let wanted = fields.filter(move |(name, value)| is_quotable(name) && is_wanted(value));
+        wanted.map(|(name, _)| name.as_str())
+    };
+    let command = names_where(text::contains_operation).next();
+    let numeric_fields = first_names(names_where(Value::is_number));
 
     // The final `None` is for entries that are `[term, command]` pairs.
-    let term_fields = numeric_fields.into_iter().take(MAX_NAMES).map(Some).chain([None]);
+    let term_fields = numeric_fields.into_iter().map(Some).chain([None]);
     let peaks_at_leader_term = |guess: &EntryFields<'_>| {
         let terms: Option<Vec<i64>> = entries.iter().map(|entry| guess.read_term(entry)).collect();
         terms.is_some_and(|terms| terms.iter().max() == Some(&leader_term.term))
@@ -186,7 +181,7 @@ fn rebuild_log(
     leader_term: &LeaderTerm<'_>,
     entry_fields: EntryFields<'_>,
     prev_index_field: &str,
-) -> Option<BTreeMap<i64, i64>> {
+) -> Option<SortedMap<i64, i64>> {
     let dialect = entry_fields.to_names().to_dialect();
     let mut log = BTreeMap::new();
     let mut log_end = leader_term.appends[0].number(prev_index_field);
@@ -215,7 +210,7 @@ fn rebuild_log(
 /// at `prev_log_index`. `log_terms` gives the term at each known index.
 fn check_prev_term(
     leader_term: &LeaderTerm<'_>,
-    log_terms: &BTreeMap<i64, i64>,
+    log_terms: &SortedMap<i64, i64>,
     prev_index_field: &str,
     field: &str,
 ) -> Evidence {
@@ -224,7 +219,7 @@ fn check_prev_term(
         return Evidence::RuledOut;
     }
 
-    let mut confirmed_indexes = BTreeSet::new();
+    let mut confirmed_indexes = SortedSet::new();
     for append in &leader_term.appends {
         let prev_index = append.number(prev_index_field);
         let Some(&prev_term) = log_terms.get(&prev_index) else { continue };

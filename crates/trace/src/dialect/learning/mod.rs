@@ -20,9 +20,9 @@ mod log;
 mod responses;
 mod sample;
 
-use std::collections::BTreeMap;
 use std::fmt;
 
+use kvorum_determinism::sorted::SortedMap;
 use serde_json::Value;
 
 use self::leader_term::LeaderTerm;
@@ -61,7 +61,7 @@ impl LearnedNames {
         let mut dialect = Dialect { first_index: self.first_index, ..Dialect::default() };
         dialect.types.extend(self.types.iter().map(|(meaning, name)| (normalized(name), *meaning)));
         for (field, name) in &self.fields {
-            dialect.fields.entry(*field).or_default().push(normalized(name));
+            dialect.fields.or_default(*field).push(normalized(name));
         }
         dialect
     }
@@ -130,7 +130,7 @@ pub(super) struct Learner {
     samples: Vec<Sample>,
     sample_bytes: usize,
     /// The index of the latest sample on each link.
-    latest_samples: BTreeMap<(u32, u32), usize>,
+    latest_samples: SortedMap<(u32, u32), usize>,
     /// The messages to replay, in order. Each is a sample's index, with its own `msg_id` if it's a
     /// repetition of that sample.
     replay: Vec<(usize, Option<Value>)>,
@@ -256,9 +256,9 @@ fn learn(samples: &[Sample]) -> Option<LearnedNames> {
     let leader_terms = leader_term::find_all(samples);
 
     // Guesses that start at the same message are rivals, so at most one of them can be right.
-    let mut rivals_by_start: BTreeMap<usize, Vec<Guess<'_, '_>>> = BTreeMap::new();
+    let mut rivals_by_start: SortedMap<usize, Vec<Guess<'_, '_>>> = SortedMap::new();
     for leader_term in &leader_terms {
-        let rivals = rivals_by_start.entry(leader_term.first_append).or_default();
+        let rivals = rivals_by_start.or_default(leader_term.first_append);
         for fields in log::guess_append_fields(leader_term) {
             let names = fields.to_names(leader_term);
             rivals.push(Guess { leader_term, fields, names });

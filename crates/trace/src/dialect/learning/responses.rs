@@ -7,8 +7,7 @@
 //! won its election and committed entries, so some nodes must have accepted. If every response says
 //! `"no": false`, for example, then false means accepted, and `no` is the `reject` field.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use serde_json::Value;
 
 use super::leader_term::LeaderTerm;
@@ -154,7 +153,7 @@ fn find_append_response<'a>(leader_term: &LeaderTerm<'a>) -> Option<ResponseForm
     responses.retain(|response| !earlier_types.contains(&response.type_name.as_str()));
 
     // A follower may reject appends until its log matches, so use only its last one of each type.
-    let latest_responses: BTreeMap<_, _> = responses
+    let latest_responses: SortedMap<_, _> = responses
         .iter()
         .map(|response| ((response.from, &response.type_name), *response))
         .collect();
@@ -180,7 +179,7 @@ fn find_match_index_field<'a>(
     acks.retain(|response| ack_format.is_acceptance(response));
 
     let last_index_of = |append| leader_term.last_index(append, append_fields.prev_index);
-    let sent_indexes: BTreeSet<(u32, i64)> =
+    let sent_indexes: SortedSet<(u32, i64)> =
         leader_term.appends.iter().map(|append| (append.to, last_index_of(append))).collect();
 
     let mut candidates = field_names(acks.iter().copied(), Value::is_number);

@@ -1,7 +1,6 @@
 //! Stores messages for the learner, which doesn't know yet what their fields mean.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use kvorum_determinism::sorted::SortedMap;
 use serde_json::Value;
 
 use super::is_builtin_name;
@@ -26,7 +25,7 @@ pub(super) struct Sample {
     /// How many times in a row the message was sent on its link.
     pub(super) times_sent: usize,
     /// The message's content. A nested field has a name such as `after.at`.
-    fields: BTreeMap<String, Value>,
+    fields: SortedMap<String, Value>,
 }
 
 /// Whether a name can be quoted in a report without truncating or escaping it.
@@ -92,11 +91,21 @@ pub(super) fn field_names<'a>(
     is_wanted: impl Fn(&Value) -> bool,
 ) -> Vec<&'a str> {
     let fields = samples.into_iter().flat_map(|sample| &sample.fields);
-    let names = fields.filter(|(_, value)| is_wanted(value)).map(|(name, _)| name.as_str());
-    names.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES).collect()
+    first_names(fields.filter(|(_, value)| is_wanted(value)).map(|(name, _)| name.as_str()))
 }
 
 pub(super) fn type_names<'a>(samples: impl IntoIterator<Item = &'a Sample>) -> Vec<&'a str> {
-    let names = samples.into_iter().map(|sample| sample.type_name.as_str());
-    names.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES).collect()
+    first_names(samples.into_iter().map(|sample| sample.type_name.as_str()))
+}
+
+/// The first [`MAX_NAMES`] distinct names in alphabetical order.
+pub(super) fn first_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut sorted = Vec::new();
+    for name in names {
+        if let Err(index) = sorted.binary_search(&name) {
+            sorted.insert(index, name);
+            sorted.truncate(MAX_NAMES);
+        }
+    }
+    sorted
 }
