@@ -28,7 +28,8 @@ use kvorum_trace::format::{
 use kvorum_trace::{Cluster, Dialect, Observation, TimePrecision};
 
 use self::collector_wrappers::Original;
-use self::formats::{Format, groups};
+use self::formats::Format;
+use self::formats::unlabeled_groups::{Embedder, unchecked_copy};
 use self::line_notes::LineNotes;
 use self::merge::{MergedTrace, TraceMerger};
 use self::statement::{ParsedLogs, Run, SourceLine, Statement};
@@ -249,7 +250,8 @@ fn import_unwrapped(
     let understood = logs.understood_counts();
     let lines = quote_unrecognized_lines(&logs, files);
     let lacks_fractions = lacks_fractions(&logs);
-    let is_from_etcd_server = groups::is_from_etcd_server(files);
+    let may_mix_groups = matches!(format, Format::Etcd(_)) && !options.is_one_group;
+    let embedder = may_mix_groups.then(|| Embedder::detect(files));
 
     let mut traces = Vec::new();
     for mut run in logs.runs {
@@ -259,11 +261,8 @@ fn import_unwrapped(
         let is_test = run.title.is_some();
         let dialect = &options.dialect;
         let merger = TraceMerger { format: &format, files, names, dialect, is_test, follows_test };
-        traces.extend(if options.is_one_group {
-            merger.merge(run, &mut logs.line_notes)
-        } else {
-            merge_run(&merger, run, is_from_etcd_server, &mut logs.line_notes)
-        });
+        let unchecked = embedder.and_then(|embedder| unchecked_copy(&run, names, embedder));
+        traces.extend(merge_run(&merger, run, unchecked, &mut logs.line_notes));
     }
 
     let run_count = traces.len();
@@ -292,19 +291,13 @@ fn import_unwrapped(
 }
 
 /// Builds a run's traces. Two leaders in one term are normal if they lead different Raft groups, so
-/// if the run may mix groups, a violation only leaves it unchecked.
+/// if the run may mix groups, a violation only makes us use its `unchecked` copy instead.
 fn merge_run<'a>(
     merger: &TraceMerger<'_>,
     run: Run<'a>,
-    is_from_etcd_server: bool,
+    unchecked: Option<Run<'a>>,
     line_notes: &mut LineNotes<'a>,
 ) -> Vec<MergedTrace> {
-    let is_etcd = matches!(merger.format, Format::Etcd(_));
-    let unchecked = if is_etcd {
-        groups::unchecked_copy(&run, merger.names, is_from_etcd_server)
-    } else {
-        None
-    };
     let traces = merger.merge(run, line_notes);
 
     let Some(unchecked) = unchecked else { return traces };
@@ -394,9 +387,7 @@ fn first_violation(events: &[TraceEvent]) -> Option<String> {
 fn lacks_fractions(logs: &ParsedLogs<'_>) -> bool {
     const MAX_SAMPLES: usize = 1_000;
 
-    let timestamped = || {
-        logs.runs.iter().flat_map(|run| &run.statements).filter(|statement| statement.at.is_some())
-    };
+    let timestamped = || logs.statements().filter(|statement| statement.at.is_some());
     // Only the text tells `10:00:00` from `10:00:00.000`.
     let has_whole_seconds = |statement: &Statement<'_>| {
         statement.at.is_some_and(|at| at.is_multiple_of(timestamp::SECOND))

@@ -82,52 +82,51 @@ fn truncated_first_line(text: &str) -> Option<usize> {
 }
 
 /// Returns the number of the last line if it seems to be cut off in the middle of a name or field.
-///
-/// The evidence is that the line's ending appears earlier in the text, but only as the start of
-/// something longer. For example, the text ends in `peer=10.0`, and other lines have
-/// `peer=10.0.0.2`.
-///
-/// A final line break doesn't prove that the line is whole, because editors add one to an excerpt.
-/// But it does settle whether `10.0.0.1` is an address of its own or the start of `10.0.0.12`.
 pub(super) fn truncated_last_line(text: &str) -> Option<usize> {
-    let has_line_break = text.ends_with('\n');
-    let text = text.trim_end();
-    let mut spaces = text.rmatch_indices(' ').map(|(position, _)| position);
-    let last_space = spaces.next()?;
-    let last_word = &text[last_space + 1..];
+    let (earlier_text, last_word) = text.trim_end().rsplit_once(' ')?;
 
     // A number or an empty field can be complete even if other lines have longer ones.
-    if last_word.parse::<u64>().is_ok() || text.ends_with('=') {
+    if last_word.parse::<u64>().is_ok() || last_word.ends_with('=') {
         return None;
     }
 
-    // Earlier lines may well have the same short term, so only the most recent one is evidence.
-    if let Some(digits) = last_word.strip_prefix("term=") {
-        let (_, rest) = text[..last_space].rsplit_once(" term=")?;
-        let last_term = rest.split_whitespace().next()?.parse().ok()?;
-        return is_start_of_term(digits, last_term).then(|| text.lines().count());
-    }
+    let is_cut = match last_word.strip_prefix("term=") {
+        // Earlier lines may well have the same short term, so only the most recent one is evidence.
+        Some(digits) => is_start_of_term(digits, last_term_field(earlier_text)?),
+        None => ends_in_partial_word(text),
+    };
+    is_cut.then(|| text.trim_end().lines().count())
+}
 
-    // If the last word has only letters, search for it together with the word before it.
-    let is_plain_word = last_word.chars().all(char::is_alphabetic);
-    let ending_start = if is_plain_word { spaces.next()? } else { last_space };
-    let (earlier_text, ending) = text.split_at(ending_start);
+fn last_term_field(text: &str) -> Option<u64> {
+    let (_, rest) = text.rsplit_once(" term=")?;
+    rest.split_whitespace().next()?.parse().ok()
+}
 
-    // A shorter number is just as likely for a host, but not for a port.
+/// Whether the text's ending appears earlier in it, but only as the start of something longer. For
+/// example, the text ends in `peer=10.0`, and other lines have `peer=10.0.0.2`.
+fn ends_in_partial_word(text: &str) -> bool {
+    let Some((earlier_text, ending)) = split_off_ending(text.trim_end()) else { return false };
+
+    // A final line break doesn't prove that the line is whole, because editors add one to an
+    // excerpt. It does settle that `10.0.0.1` is a host of its own rather than the start of
+    // `10.0.0.12`. That doesn't go for a port, where a shorter number is unlikely.
     let before_number = ending.trim_end_matches(|c: char| c.is_ascii_digit());
-    let may_be_whole_name =
-        has_line_break && before_number != ending && !before_number.ends_with(':');
+    let ends_in_host_number = before_number != ending && !before_number.ends_with(':');
+    let ignores_more_digits = text.ends_with('\n') && ends_in_host_number;
+
     let continues_word = |rest: &str| {
-        let rest = if may_be_whole_name {
-            rest.trim_start_matches(|c: char| c.is_ascii_digit())
-        } else {
-            rest
-        };
+        let rest = rest.trim_start_matches(|c: char| ignores_more_digits && c.is_ascii_digit());
         rest.trim_start_matches(['.', ':', '-', '=']).starts_with(char::is_alphanumeric)
     };
-    let mut after_occurrences = earlier_text.split(ending).skip(1).peekable();
-    let occurs_earlier = after_occurrences.peek().is_some();
-    (occurs_earlier && after_occurrences.all(continues_word)).then(|| text.lines().count())
+    earlier_text.contains(ending) && earlier_text.split(ending).skip(1).all(continues_word)
+}
+
+/// Splits `text` before its last word, or before its last two if the last one has only letters.
+fn split_off_ending(text: &str) -> Option<(&str, &str)> {
+    let last_space = text.rfind(' ')?;
+    let is_plain_word = text[last_space + 1..].chars().all(char::is_alphabetic);
+    Some(text.split_at(if is_plain_word { text[..last_space].rfind(' ')? } else { last_space }))
 }
 
 /// Whether `digits` could be what a cut has left of `term` or of the term after it.

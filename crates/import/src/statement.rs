@@ -43,8 +43,8 @@ pub(super) enum Fact {
     Gap,
     /// The node's state. Nodes in the report are [`NameId`]s, not yet numbers.
     State(Box<Report>),
-    /// The node sends a message. The given outcome applies unless the receiver logs its arrival.
-    Sends(Box<PeerMessage>, Fate),
+    /// The node sends a message, whose fate is unknown unless the receiver logs its arrival.
+    Sends(Box<PeerMessage>),
     /// The node sends a message in a program's own JSON.
     SendsJson {
         to: NameId,
@@ -129,7 +129,7 @@ impl Fact {
     }
 
     pub(super) fn sends(peer: NameId, message: RaftMessage) -> Self {
-        Self::Sends(Box::new(PeerMessage { peer, message }), Fate::Unknown)
+        Self::Sends(Box::new(PeerMessage { peer, message }))
     }
 
     pub(super) fn receives(
@@ -176,7 +176,7 @@ impl Fact {
     pub(super) fn mentioned_nodes(&self) -> Vec<NameId> {
         match self {
             Self::State(report) => report.vote.into_iter().chain(report.leader).collect(),
-            Self::Sends(packet, _) | Self::Receives { packet, .. } => vec![packet.peer],
+            Self::Sends(packet) | Self::Receives { packet, .. } => vec![packet.peer],
             Self::SendsJson { to: name, .. } | Self::Member(name, _) | Self::Mentions(name) => {
                 vec![*name]
             }
@@ -244,6 +244,10 @@ impl<'a> ParsedLogs<'a> {
         files: &[LogFile<'a>],
     ) -> impl Iterator<Item = SourceLine<'a>> + use<'a> {
         lines::oldest_first(files, self.newest_first.clone())
+    }
+
+    pub(super) fn statements(&self) -> impl Iterator<Item = &Statement<'a>> {
+        self.runs.iter().flat_map(|run| &run.statements)
     }
 
     /// The number of understood lines in each file.

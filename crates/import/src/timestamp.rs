@@ -77,6 +77,12 @@ pub(super) fn is_before(at: u64, other: u64) -> bool {
     if at.is_multiple_of(SECOND) { at < other - other % SECOND } else { at < other }
 }
 
+/// Whether the time goes back by more than a second. Threads and rounding can disorder a log's
+/// lines by less than that, so this is where another log or excerpt may have been pasted.
+pub(super) fn jumps_back(from: Option<u64>, to: Option<u64>) -> bool {
+    from.zip(to).is_some_and(|(from, to)| from.saturating_sub(to) > SECOND)
+}
+
 /// Whether two timestamps without dates seem to be on opposite sides of midnight, because they're
 /// more than 12 hours apart.
 pub(super) fn spans_midnight(one: u64, other: u64) -> bool {

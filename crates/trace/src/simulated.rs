@@ -119,11 +119,11 @@ pub fn trace(
     simulation_version: SimulationVersion,
     end: Instant,
 ) -> String {
-    let TracedProgram { title, dialect, message_to_json: body, max_bytes } = program;
+    let TracedProgram { title, dialect, message_to_json, max_bytes } = program;
     let mut tracer = Tracer {
         run: Run::with_simulation_version(recording.cluster_config, simulation_version),
         interpreter: Interpreter::new(dialect),
-        body,
+        message_to_json,
         max_bytes,
         flights: BTreeSet::new(),
         last_message_id: 0,
@@ -132,8 +132,8 @@ pub fn trace(
     };
 
     let engine = format!("{title} in simulated time");
-    let about = SystemInfo { engine, system: System::Program, ..SystemInfo::default() };
-    tracer.record(TraceEventKind::Begun(about));
+    let info = SystemInfo { engine, system: System::Program, ..SystemInfo::default() };
+    tracer.record(TraceEventKind::Begun(info));
     let voters: Vec<u32> = (1..=recording.cluster_config.nodes).collect();
     tracer.record(TraceEventKind::Members { voters: voters.clone(), learners: Vec::new() });
     for node in voters {
@@ -152,7 +152,7 @@ pub fn trace(
 struct Tracer {
     run: Run,
     interpreter: Interpreter,
-    body: fn(&ProgramValue) -> Option<Value>,
+    message_to_json: fn(&ProgramValue) -> Option<Value>,
     max_bytes: usize,
     flights: BTreeSet<MessageId>,
     /// The ID of the last message that had been sent as of the previous step.
@@ -278,7 +278,7 @@ impl Tracer {
         let arrives_at = flight.arrives_at;
         match (&flight.body, flight.from, flight.to) {
             (Body::Program(message), Endpoint::Node(NodeId(from)), Endpoint::Node(NodeId(to))) => {
-                let body = (self.body)(message).unwrap_or_default();
+                let body = (self.message_to_json)(message).unwrap_or_default();
                 let message = self.interpreter.understand(from, to, &body);
                 let sent = SentMessage { id: flight.id.0, from, to, arrives_at, message };
                 self.record(TraceEventKind::Sent(sent));

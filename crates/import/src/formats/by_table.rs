@@ -8,13 +8,14 @@ use std::collections::BTreeMap;
 use kvorum_trace::SymptomKind;
 
 use super::false_leaders;
-use super::groups::{
-    Group, MAX_SHORT_ID_LEN, has_shared_id, host_or_container, mark_mixed_writers,
-};
+use super::groups::Group;
 use super::node_attribution::Writers;
 use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use super::table_facts::FactBuilder;
+use super::unlabeled_groups::{
+    MAX_SHORT_ID_LEN, has_shared_id, host_or_container, uncheck_mixed_writers,
+};
 use crate::LogFile;
 use crate::line_notes::LineCorrection;
 use crate::lines::{TruncatedEnds, file_stem, host_in_prefix, is_start_of_term, printable};
@@ -75,10 +76,10 @@ pub(super) fn read_etcd<'a>(
         logs.clear();
         read_groups(&input, logs, |source_line| {
             let process = host_or_container(source_line).unwrap_or(files[source_line.file].title());
-            Some(Group::of_process(process))
+            Some(Group::OfProcess(process))
         });
     } else {
-        mark_mixed_writers(logs);
+        uncheck_mixed_writers(logs);
     }
 }
 
@@ -183,10 +184,9 @@ impl<'a, 'b> TableReader<'a, 'b> {
         matched: &PatternMatch<'_>,
     ) {
         // A cut may have removed the start of a name or the last digits of a term.
-        let is_json = line.text.contains("\"msg");
         let is_cut_etcd_line = self.input.is_etcd
             && (self.input.truncated_ends[source_line.file].contains(source_line.line)
-                || (is_json && is_cut_json(line, matched)));
+                || is_cut_json(line, matched));
         if is_cut_etcd_line || self.has_cut_term(matched, source_line) {
             return self.facts.logs.skip_line(LineCorrection::Truncated, source_line);
         }
@@ -206,7 +206,7 @@ impl<'a, 'b> TableReader<'a, 'b> {
                 let Some(writer) = self.writer(source_line, at, name, meaning) else {
                     return self.facts.logs.skip_line(LineCorrection::UnknownNode, source_line);
                 };
-                let facts = self.facts.build(writer, meaning, matched, is_json);
+                let facts = self.facts.build(writer, meaning, matched);
                 self.facts.logs.add_facts(source_line, at, writer, facts);
             }
         }
@@ -277,5 +277,5 @@ impl<'a, 'b> TableReader<'a, 'b> {
 
 /// Whether a JSON line lacks its message's closing quote, or runs into another object.
 fn is_cut_json(line: &Line, matched: &PatternMatch<'_>) -> bool {
-    !matched.text.contains('"') || line.text.contains("}{\"")
+    matched.is_in_json && (!matched.text.contains('"') || line.text.contains("}{\""))
 }

@@ -3,13 +3,19 @@
 //! A fatal line such as `panic: bad page` doesn't name its node, and often has no time either. It
 //! gets both from its neighbors, which are the recognized lines with the same file, host, and
 //! process. If those come from several nodes at once, the line is left out rather than guessed at.
+//!
+//! ```text
+//! 10:00:00 a1 became leader at term 2      The previous neighbor shows that a1 crashed.
+//! panic: bad page
+//! 10:07:00 newRaft a1 [peers: ...          The next one shows that it did so by 10:07:00.
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::fatal_lines::{Author, FatalLine, process_name};
 use crate::line_notes::LineCorrection;
 use crate::statement::{Fact, NameId, ParsedLogs, Run, SourceLine, Statement};
-use crate::timestamp::{self, SECOND};
+use crate::timestamp::{self, SECOND, jumps_back};
 use crate::{LogFile, lines};
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -70,40 +76,42 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         let Some(neighbors) = sources.get(&source) else { continue };
 
         let (earlier, later) = split_at_line(neighbors, source_line, logs);
-        let node = match earlier.last() {
+        let neighbor = match earlier.last() {
             Some(previous) if is_same_writer(previous, source_line, line) => Some(previous),
             // A node can crash during startup, before it has logged anything about Raft.
             None if single_node_sources.contains(&source) => later.first(),
             _ => None,
         };
-        let Some(node) = node else {
+        let Some(neighbor) = neighbor else {
             logs.skip_line(LineCorrection::UnknownNode, source_line);
             continue;
         };
         logs.mark_understood(source_line);
 
         // The runtime and systemd repeat what the logger has said about the same crash.
-        let is_repeated = last_crashes.insert(source, earlier.len()).is_some_and(|last_crash| {
-            earlier[last_crash..].iter().all(|between| between.source_line.line == source_line.line)
+        let since_last_crash = last_crashes.insert(source, earlier.len()).map(|at| &earlier[at..]);
+        let is_same_crash = since_last_crash.is_some_and(|statements| {
+            statements.iter().all(|statement| statement.source_line.line == source_line.line)
         });
-        if is_repeated && matches!(line.author, Author::Outside { .. }) {
+        if is_same_crash && matches!(line.author, Author::Outside { .. }) {
             continue;
         }
 
         // The node may have run for hours after its last line. Assuming the latest possible time
         // keeps the report from counting those hours as an outage.
         let restart =
-            later.first().filter(|next| next.has_same_node(node)).and_then(|next| next.at);
-        let mut at = time_of(source_line, line, node, restart);
+            later.first().filter(|next| next.has_same_node(neighbor)).and_then(|next| next.at);
+        let mut at = time_of(source_line, line, neighbor, restart);
         if at.is_none() {
             logs.line_notes.add(LineCorrection::DateInferred, source_line);
             at = restart.or(after_all_lines);
         }
 
-        let index = if earlier.is_empty() { node.index } else { node.index + 1 };
+        let index = if earlier.is_empty() { neighbor.index } else { neighbor.index + 1 };
         let facts = [Fact::symptom(line.symptom(), None, &line.quote), Fact::Stops];
-        let statements = facts.map(|fact| Statement { source_line, at, writer: node.writer, fact });
-        insertions.entry((node.run, index)).or_default().extend(statements);
+        let writer = neighbor.writer;
+        let statements = facts.map(|fact| Statement { source_line, at, writer, fact });
+        insertions.entry((neighbor.run, index)).or_default().extend(statements);
     }
 
     insert(insertions, logs);
@@ -158,10 +166,6 @@ fn neighbors_by_source<'a>(logs: &ParsedLogs<'a>) -> BTreeMap<Source<'a>, Vec<Ne
         }
     }
     sources
-}
-
-fn jumps_back(from: Option<u64>, to: Option<u64>) -> bool {
-    from.zip(to).is_some_and(|(from, to)| from.saturating_sub(to) > SECOND)
 }
 
 /// Whether it's clear that the node of the `previous` statement also wrote the fatal line.

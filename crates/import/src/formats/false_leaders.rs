@@ -1,7 +1,12 @@
 //! Works around a quirk in old versions of etcd, such as 3.1.
 //!
 //! When a node receives a response with a higher term, it logs the sender as that term's leader.
-//! The sender may never have been the leader, so we remove the claim.
+//! The sender may never have been the leader, so we remove the claim. Here, b2 may be a follower:
+//!
+//! ```text
+//! a1 [term: 5] received a MsgAppResp message with higher term from b2 [term: 6]
+//! raft.node: a1 changed leader from a1 to b2 at term 6
+//! ```
 //!
 //! This applies to logs from every version of etcd. The claim is kept if the node logged the loss
 //! of its leader in a separate line between the response and the claim.

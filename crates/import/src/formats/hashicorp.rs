@@ -18,7 +18,7 @@ use kvorum_trace::{Kind, SymptomKind, draining};
 
 use super::hashicorp_lines::{ACQUIRED_LINE, LAST_LEADER_KEYS, LOST_LINE, WriterRole};
 use super::hashicorp_record::{
-    ANNOUNCEMENT_LINE, PRODUCTS, Record, SHUTDOWN_LINE, fatal_signal, servers,
+    ANNOUNCEMENT_LINE, Product, Record, SHUTDOWN_LINE, fatal_signal, servers,
 };
 use super::identity::Identities;
 use super::identity_clues::SourceIndex;
@@ -44,14 +44,14 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
     }
 
     // A line that doesn't reveal its product belongs to the same one as the previous line.
-    let mut clusters: BTreeMap<u8, Vec<Record<'a>>> = BTreeMap::new();
+    let mut clusters: BTreeMap<Product, Vec<Record<'a>>> = BTreeMap::new();
     for record in draining(records) {
         product = record.product.unwrap_or(product);
         clusters.entry(product).or_default().push(record);
     }
 
     for (product, records) in clusters {
-        let cluster = Some(format!("the cluster of {}", PRODUCTS[usize::from(product)].name));
+        let cluster = Some(format!("the cluster of {product:?}"));
         logs.runs.push(Run { cluster, ..Run::default() });
         read_cluster(records, files, logs);
     }
@@ -170,10 +170,7 @@ impl HashicorpReader<'_, '_> {
 
         // Last, the line may reveal a role that the node took before the excerpt begins.
         let earlier_role = self.infer_earlier_leadership(node, record).or(earlier_candidacy);
-        if let Some(earlier_role) = earlier_role {
-            facts.insert(0, earlier_role);
-        }
-        facts
+        earlier_role.into_iter().chain(facts).collect()
     }
 
     fn writer(&mut self, record: &Record<'_>, source: SourceIndex) -> Option<NameId> {

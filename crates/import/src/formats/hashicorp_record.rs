@@ -6,6 +6,7 @@
 use kvorum_trace::SymptomKind;
 use kvorum_trace::format::Role;
 
+use self::Product::{Consul, Nomad, Vault};
 use super::fields::StructuredLine;
 use super::hashicorp_lines::{self, KnownLine, WriterRole};
 use crate::statement::{MemberStatus, SourceLine};
@@ -24,24 +25,21 @@ const FATAL_SIGNALS: [&str; 4] = ["terminated", "interrupt", "15", "2"];
 /// Every Consul agent logs this when a new leader announces itself. The leader's name follows.
 pub(super) const ANNOUNCEMENT_LINE: &str = "New leader elected: ";
 
-/// A product that embeds the library, and the marks that tell its lines apart in a shared journal.
-pub(super) struct Product {
-    pub(super) name: &'static str,
-    /// What precedes `raft` in its logger's name.
-    logger: &'static str,
-    process: &'static str,
-    port: &'static str,
+/// A product that embeds the library. A shared journal may mix the lines of several.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Product {
+    #[default]
+    Consul,
+    Nomad,
+    Vault,
 }
 
-pub(super) const PRODUCTS: [Product; 3] = [
-    Product { name: "Consul", logger: "agent.server.", process: " consul[", port: ":8300 [" },
-    Product { name: "Nomad", logger: "nomad.", process: " nomad[", port: ":4647 [" },
-    Product { name: "Vault", logger: "storage.", process: " vault[", port: ":8201 [" },
-];
-
-// Indexes in `PRODUCTS`.
-const CONSUL: usize = 0;
-const NOMAD: usize = 1;
+// The marks that tell the products' lines apart. The logger's is what precedes `raft` in its name.
+type Marks = [(&'static str, Product); 3];
+const LOGGER_MARKS: Marks = [("agent.server.", Consul), ("nomad.", Nomad), ("storage.", Vault)];
+const PROCESS_MARKS: Marks = [(" consul[", Consul), (" nomad[", Nomad), (" vault[", Vault)];
+const PORT_MARKS: Marks = [(":8300 [", Consul), (":4647 [", Nomad), (":8201 [", Vault)];
+const AGENT_MARKS: Marks = [(" consul: ", Consul), (" nomad: ", Nomad), ("agent.server", Consul)];
 
 /// Every known line contains one of these, so most other lines can be skipped without parsing.
 const HINTS: &str = "raft|ntering |lect|ailed to|ote|oting|eadership|peer|term|\
@@ -60,14 +58,12 @@ pub(super) struct Record<'a> {
     pub(super) text: String,
     pub(super) known: Option<&'static KnownLine>,
     pub(super) is_debug: bool,
-    /// The index in [`PRODUCTS`], if the line reveals it.
-    pub(super) product: Option<u8>,
+    pub(super) product: Option<Product>,
 }
 
 /// A line without its logger's prefix.
 struct Message {
-    /// The index in [`PRODUCTS`], if the logger's name or the message reveals it.
-    product: Option<usize>,
+    product: Option<Product>,
     text: String,
 }
 
@@ -89,15 +85,9 @@ impl<'a> Record<'a> {
             .and_then(Message::from_structured)
             .or_else(|| Message::from_text(&line))
             .or_else(|| Message::from_other_logger(&line, structured.as_ref(), at))?;
-        let product = product.or_else(|| guess_product(&line, &text)).map(|index| index as u8);
-        Some(Self {
-            source_line,
-            at,
-            known: hashicorp_lines::look_up(&text),
-            text,
-            is_debug,
-            product,
-        })
+        let product = product.or_else(|| guess_product(&line, &text));
+        let known = hashicorp_lines::look_up(&text);
+        Some(Self { source_line, at, text, known, is_debug, product })
     }
 
     /// Whether the message begins with `prefix`. See [`hashicorp_lines::matches_prefix`].
@@ -186,7 +176,7 @@ impl Message {
             return Some(Self { product: product_of_logger(prefix), text });
         }
         if text.starts_with(ANNOUNCEMENT_LINE) {
-            return Some(Self { product: Some(CONSUL), text });
+            return Some(Self { product: Some(Consul), text });
         }
 
         let is_shutdown = text == SHUTDOWN_LINE || fatal_signal(&text).is_some();
@@ -213,7 +203,7 @@ impl Message {
             return message(product_of_logger(logger_prefix), text);
         }
         if let Some(start) = line.find(ANNOUNCEMENT_LINE) {
-            return message(Some(CONSUL), &line[start..]);
+            return message(Some(Consul), &line[start..]);
         }
         message(None, fatal_signal(line)?)
     }
@@ -230,15 +220,7 @@ impl Message {
             return None;
         }
 
-        let product = if line.contains(" consul: ") {
-            Some(CONSUL)
-        } else if line.contains(" nomad: ") {
-            Some(NOMAD)
-        } else if line.contains("agent.server") {
-            Some(CONSUL)
-        } else {
-            None
-        };
+        let product = find_product(AGENT_MARKS, |mark| line.contains(mark));
         Some(Self { product, text: text.to_string() })
     }
 }
@@ -254,17 +236,21 @@ fn time_of(line: &str, structured: Option<&StructuredLine>) -> Option<u64> {
     }
 }
 
-/// Returns the index of the product whose logger's name has `prefix` before `raft`.
-fn product_of_logger(prefix: &str) -> Option<usize> {
-    PRODUCTS.iter().position(|product| prefix.ends_with(product.logger))
+/// Returns the product with the first of `marks` that `is_present` accepts.
+fn find_product(marks: Marks, is_present: impl Fn(&str) -> bool) -> Option<Product> {
+    marks.into_iter().find(|(mark, _)| is_present(mark)).map(|(_, product)| product)
 }
 
-/// Guesses a product's index from the process name in a journal, or else from the writer's port.
-fn guess_product(line: &str, message: &str) -> Option<usize> {
-    let has_port =
-        |product: &Product| message.starts_with("Node at") && message.contains(product.port);
-    let by_process = PRODUCTS.iter().position(|product| line.contains(product.process));
-    by_process.or_else(|| PRODUCTS.iter().position(has_port))
+/// Returns the product whose logger's name has `prefix` before `raft`.
+fn product_of_logger(prefix: &str) -> Option<Product> {
+    find_product(LOGGER_MARKS, |mark| prefix.ends_with(mark))
+}
+
+/// Guesses the product from the process name in a journal, or else from the writer's port.
+fn guess_product(line: &str, message: &str) -> Option<Product> {
+    let is_writers_port = |port: &str| message.starts_with("Node at") && message.contains(port);
+    find_product(PROCESS_MARKS, |process| line.contains(process))
+        .or_else(|| find_product(PORT_MARKS, is_writers_port))
 }
 
 /// Returns the part of a line that reports a signal to shut down, as in

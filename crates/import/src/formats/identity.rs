@@ -259,34 +259,27 @@ impl Identities {
                 continue;
             }
 
+            let role = record.entered_role();
             let last_role = last_roles.get(writer).copied();
-            let was_leading = last_role == Some((source, Role::Leader));
-
-            // Some lines imply a role. A leader can't write a follower's line without stepping
-            // down.
-            let Some(role) = record.entered_role() else {
-                if record.is_written_by(WriterRole::Leader) {
-                    last_roles.entry(writer).or_insert((source, Role::Leader));
-                } else if was_leading && record.is_written_by(WriterRole::Follower) {
-                    self.unclear_writers.insert(writer.clone());
-                }
-                continue;
-            };
-            last_roles.insert(writer, (source, role));
-
-            let skips_step_down = was_leading && role != Role::Follower;
-
-            // The time jumped back, and only the file's name connects the two parts.
-            let is_new_source = last_role.is_some_and(|(last_source, _)| last_source != source);
-            let is_named_after_file = *writer == clues.label
-                && lines::source_in_prefix(record.source_line.text).is_none();
-            if skips_step_down || (is_new_source && is_named_after_file) {
-                self.unclear_writers.insert(writer.clone());
-                continue;
+            if let Some(role) = role {
+                last_roles.insert(writer, (source, role));
+            } else if record.is_written_by(WriterRole::Leader) {
+                last_roles.entry(writer).or_insert((source, Role::Leader));
             }
 
-            // If another writer won with an identical line, one log repeats the other.
-            if role == Role::Leader {
+            let skips_step_down =
+                last_role == Some((source, Role::Leader)) && requires_step_down(record);
+
+            // The time jumped back, and only the file's name connects the two parts.
+            let may_be_pasted_log = role.is_some()
+                && last_role.is_some_and(|(last_source, _)| last_source != source)
+                && *writer == clues.label
+                && lines::source_in_prefix(record.source_line.text).is_none();
+
+            if skips_step_down || may_be_pasted_log {
+                self.unclear_writers.insert(writer.clone());
+            } else if role == Some(Role::Leader) {
+                // If another writer won with an identical line, one log repeats the other.
                 let first_winner =
                     *winners_by_line.entry(record.source_line.text).or_insert(writer);
                 if first_winner != writer {
@@ -377,6 +370,14 @@ impl Identities {
         source: SourceIndex,
     ) -> Option<&'a str> {
         self.writers[source].as_deref().or_else(|| self.resolve_node(own_name(record)?))
+    }
+}
+
+/// Whether a leader would have to log that it became a follower before it could write this line.
+fn requires_step_down(record: &Record<'_>) -> bool {
+    match record.entered_role() {
+        Some(role) => role != Role::Follower,
+        None => record.is_written_by(WriterRole::Follower),
     }
 }
 

@@ -3,6 +3,11 @@
 //! A source is a stretch of lines that probably has one writer. Its lines share a file and a host
 //! or container. It ends at a heading or a jump back in time, where another log may have been
 //! pasted. `identity.rs` draws the conclusions.
+//!
+//! ```text
+//! entering follower state: follower="Node at a:8300 [Follower]"    The writer is a:8300.
+//! failed to heartbeat to: peer=b:8300                              b:8300 is another node.
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +18,7 @@ use super::hashicorp_record::{Record, servers};
 use super::identity::Identities;
 use super::node_attribution::headings;
 use crate::statement::MemberStatus;
-use crate::timestamp::SECOND;
+use crate::timestamp::{SECOND, jumps_back};
 use crate::{LogFile, lines};
 
 pub(super) type SourceIndex = usize;
@@ -97,9 +102,9 @@ impl Clues {
         if let Some((led_at, at)) = self.last_led_at.zip(record.at)
             && at.abs_diff(led_at) <= LEADER_LINE_VALIDITY
             && let Some(leader) = record.leader_in_rejection()
+            && let Some(leader) = identities.resolve_node(leader)
         {
-            self.leaders_named_while_leading
-                .extend(identities.resolve_node(leader).map(Into::into));
+            self.leaders_named_while_leading.insert(leader.to_string());
         }
     }
 
@@ -195,8 +200,7 @@ pub(super) fn gather_clues(
         if follows_heading {
             all_clues[source.index].is_section = true;
         }
-        let jumps_back = record.at.zip(source.last_at).is_some_and(|(at, last)| at + SECOND < last);
-        if follows_heading || jumps_back {
+        if follows_heading || jumps_back(source.last_at, record.at) {
             source.index = next_index;
         }
         source.section = section;

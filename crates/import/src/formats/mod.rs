@@ -13,7 +13,7 @@ mod crashes;
 mod false_leaders;
 mod fatal_lines;
 mod fields;
-pub(super) mod groups;
+mod groups;
 mod hashicorp;
 mod hashicorp_lines;
 mod hashicorp_record;
@@ -25,6 +25,7 @@ mod raft_trace;
 mod simple;
 mod table;
 mod table_facts;
+pub(super) mod unlabeled_groups;
 
 use kvorum_trace::format::System;
 

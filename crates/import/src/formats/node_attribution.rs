@@ -5,6 +5,12 @@
 //! nameless line belongs to the only node that names itself in the same section. If none does, we
 //! try the source's other sections, but only if the source is a host or pod.
 //!
+//! ```text
+//! ==> one.log <==                            A heading begins a section,
+//! 10:00:01 slow fdatasync                    so this line belongs to a1,
+//! 10:00:02 a1 became follower at term 3      which is the only node named in it.
+//! ```
+//!
 //! The name may come after the line, so the line gets a placeholder until all lines are read.
 
 use std::collections::{BTreeMap, BTreeSet};

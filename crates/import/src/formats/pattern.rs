@@ -81,6 +81,8 @@ pub(super) struct Line {
 pub(super) struct PatternMatch<'a> {
     /// The line from the beginning of the pattern on.
     pub(super) text: &'a str,
+    /// Whether the line is a JSON record, in which case `text` runs on into the other fields.
+    pub(super) is_in_json: bool,
     values: [Option<&'a str>; PLACEHOLDERS.len()],
 }
 
@@ -183,7 +185,7 @@ impl Pattern {
             }
             from = end;
         }
-        Some(matched)
+        Some(PatternMatch { is_in_json: line.text.contains("\"msg"), ..matched })
     }
 }
 

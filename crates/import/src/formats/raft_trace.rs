@@ -22,7 +22,6 @@ const MAX_TERM_LOOKBACK: usize = 16;
 /// A log line. Lines without an event are unrelated output.
 #[derive(Deserialize)]
 struct Line {
-    #[serde(default)]
     ts: Option<Value>,
     event: Option<Event>,
 }
@@ -39,7 +38,6 @@ struct Event {
     /// The voters; while they change, the new ones and the old ones.
     #[serde(default)]
     conf: Vec<Vec<String>>,
-    #[serde(default)]
     msg: Option<Message>,
 }
 

@@ -59,9 +59,7 @@ const KEYWORDS: [(&str, Meaning, &[Placeholder]); 21] = [
 /// Returns [`KEYWORDS`], followed by a keyword for each symptom that a pattern can mark. The other
 /// symptoms are derived, for example from `stop`, from `{leader}`, or from a fatal line.
 fn keywords() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
-    use SymptomKind::{
-        AddedPeer, Candidacy, Crash, LostEntries, NewLeader, Stop, UnclearWriter, Vote,
-    };
+    use SymptomKind::*;
     const DERIVED: [SymptomKind; 8] =
         [AddedPeer, Candidacy, Crash, LostEntries, NewLeader, Stop, UnclearWriter, Vote];
 

@@ -26,7 +26,7 @@ const DETAIL_KEYS: [&str; 4] = ["took", "exceeded-duration", "signal", "error"];
 
 pub(super) struct FactBuilder<'a, 'b> {
     pub(super) logs: &'b mut ParsedLogs<'a>,
-    pub(super) is_etcd: bool,
+    is_etcd: bool,
     /// The last role that each node logged, along with its term, or 0 if that's unknown.
     roles: BTreeMap<NameId, (Role, u64)>,
     /// The last term that each node logged.
@@ -68,9 +68,8 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         node: NameId,
         meaning: Meaning,
         matched: &PatternMatch<'_>,
-        is_json: bool,
     ) -> Vec<Fact> {
-        let text = self.event_log_text(node, meaning, matched, is_json);
+        let text = self.event_log_text(node, meaning, matched);
         let mut facts = self.raft_facts(node, meaning, matched);
         facts.extend(self.track_vote_requests(node, meaning));
 
@@ -87,10 +86,9 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         node: NameId,
         meaning: Meaning,
         matched: &PatternMatch<'_>,
-        is_json: bool,
     ) -> Option<Fact> {
         let text = match matched.text.split_once('"') {
-            Some((json_message, _)) if is_json => json_message,
+            Some((json_message, _)) if matched.is_in_json => json_message,
             _ => matched.text,
         };
         let mut shown_text = printable(text.trim_end_matches('\\'));
@@ -111,7 +109,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
             _ => return Some(Fact::Prints(shown_text)),
         };
 
-        if is_json {
+        if matched.is_in_json {
             append_json_details(&mut shown_text, matched.text);
         }
 
@@ -315,13 +313,12 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
                 Fact::state(state),
                 Fact::sends(peer, response),
             ],
-            Meaning::GotRefusal => vec![Fact::receives(peer, response, IfSendUnlogged::Ignore)],
-            // Without its term, the line could be about a response to an earlier election.
-            _ if state.term.is_none() => {
-                vec![Fact::receives(peer, response, IfSendUnlogged::Ignore)]
+            // A granted vote is proof that the peer sent it. Without its term, though, the line
+            // could be about a response to an earlier election.
+            _ if !reject && state.term.is_some() => {
+                vec![Fact::receives(peer, response, IfSendUnlogged::AddMessage)]
             }
-            // What remains is a granted vote, which is proof that the peer sent it.
-            _ => vec![Fact::receives(peer, response, IfSendUnlogged::AddMessage)],
+            _ => vec![Fact::receives(peer, response, IfSendUnlogged::Ignore)],
         }
     }
 

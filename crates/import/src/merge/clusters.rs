@@ -3,7 +3,12 @@
 //!
 //! Clusters that run side by side are told apart by which nodes mention each other. A cluster that
 //! was restored from a snapshot keeps its nodes but starts again at term 1, so its logs are cut
-//! where each node was restored.
+//! where each node was restored. Here, the stream of a1 is cut before the second line:
+//!
+//! ```text
+//! a1 became leader at term 7
+//! newRaft a1 [peers: [a1,b2], term: 1, commit: 2, applied: 2, lastindex: 2, lastterm: 1]
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -170,7 +170,7 @@ impl<'a> EventEmitter<'a> {
                 self.infer_leadership(writer, report);
             }
 
-            Fact::Sends(packet, fate) => self.on_send(writer, packet, *fate, delivery),
+            Fact::Sends(packet) => self.on_send(writer, packet, delivery),
             Fact::SendsJson { to, body, fate } => {
                 self.mark_running(writer);
                 let to = self.roster.number(*to);
@@ -223,7 +223,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Emits a message that its sender logged, unless it would make the trace misleading.
-    fn on_send(&mut self, sender: NameId, packet: &PeerMessage, fate: Fate, delivery: Delivery) {
+    fn on_send(&mut self, sender: NameId, packet: &PeerMessage, delivery: Delivery) {
         // A message would bring a removed node back into the cluster view.
         if self.roster.is_removed(sender) {
             return;
@@ -250,7 +250,7 @@ impl<'a> EventEmitter<'a> {
             message: packet.message.clone(),
         };
         // The outcome of a paired message is emitted with the receiver's step.
-        self.emit_sent(message, if delivery.is_paired { None } else { Some(fate) });
+        self.emit_sent(message, if delivery.is_paired { None } else { Some(Fate::Unknown) });
     }
 
     /// Whether replaying a logged message would make Kvorum infer more than the line really says.
@@ -325,8 +325,9 @@ impl<'a> EventEmitter<'a> {
             self.leaders.insert((term, name));
         }
 
-        // A lower term than in the last report is a violation, unless `after_gap` excuses it.
-        // That's the case if the format's states aren't exact, or if the report is only inferred.
+        // The checkers treat a lower term than in the last report as a violation. `after_gap` stops
+        // that if lines may be missing, the format's states aren't exact, or we inferred the
+        // report.
         let follows_gap = std::mem::take(&mut self.state_of(name).after_gap);
         let report = Report {
             node: self.roster.number(name),

@@ -134,7 +134,7 @@ pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
 fn vote_in(writer: NameId, fact: &Fact) -> Option<(u64, NameId)> {
     match fact {
         Fact::State(report) => report.term.zip(report.vote),
-        Fact::Sends(packet, _) => match packet.message.kind {
+        Fact::Sends(packet) => match packet.message.kind {
             Kind::Vote => Some((packet.message.term, writer)),
             Kind::VoteResp if !packet.message.reject => Some((packet.message.term, packet.peer)),
             _ => None,

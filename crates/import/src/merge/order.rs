@@ -180,7 +180,7 @@ impl Linker {
         }
 
         match &statement.fact {
-            Fact::Sends(packet, _) => {
+            Fact::Sends(packet) => {
                 Link::Provides(self.id_of(Cause::message(node, packet.peer, &packet.message)))
             }
             Fact::Receives { packet, .. } => {

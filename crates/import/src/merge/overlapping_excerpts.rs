@@ -14,7 +14,7 @@ use kvorum_trace::draining;
 use super::streams::Stream;
 use crate::line_notes::{LineCorrection, LineNotes};
 use crate::statement::{Fact, Statement};
-use crate::timestamp::{Precision, SECOND, is_before};
+use crate::timestamp::{Precision, SECOND, is_before, jumps_back};
 
 /// Removes overlaps from one node's statements in one file, and puts the excerpts in order.
 pub(super) fn repair<'a>(
@@ -53,6 +53,7 @@ fn duplicate_lines(statements: &[Statement<'_>]) -> BTreeSet<usize> {
     let mut last_at = None;
     let mut last_term = None;
     let mut is_in_overlap = false;
+    // The latest repeated lines, which belong to an overlap if one is detected right after them.
     let mut preceding_repeats = Vec::new();
 
     for line in statements.chunk_by(is_same_line) {
@@ -104,14 +105,12 @@ fn split_into_excerpts(mut stream: Stream<'_>, logs_every_restart: bool) -> Vec<
         let term = terms(line).next();
         let has_lower_term = term.zip(last_term).is_some_and(|(term, last)| term < last);
 
-        let is_seam = at.zip(last_at).is_some_and(|(at, last)| {
-            if at.is_multiple_of(SECOND) {
+        let is_seam = match at.zip(last_at) {
+            Some((at, last)) if at.is_multiple_of(SECOND) => {
                 is_before(at, last) || (at == last && has_lower_term && logs_every_restart)
-            } else {
-                // Threads can write their lines slightly out of order.
-                at.saturating_add(SECOND) < last
             }
-        });
+            _ => jumps_back(last_at, at),
+        };
         if is_seam {
             seams.push(offset);
         }

@@ -1,7 +1,9 @@
 //! Decides which nodes appear in a trace, numbers them, and tracks the membership over time.
 //!
 //! Logs rarely say who the original members were. So every node is assumed to be one, unless it
-//! first appears after an election and there's evidence that it joined then.
+//! first appears after an election and there's evidence that it joined then. For example, if
+//! a1 wins term 2 and then logs that it adds d4, the trace begins without d4. If d4 merely writes
+//! its first line after that election, it was an original member that was slow to start.
 //!
 //! For a server's logs, the quorum size stays unknown until we know all the voters. They come from
 //! a line that lists them, or from an etcd candidate's vote requests, provided that the candidate's

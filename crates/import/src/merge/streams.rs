@@ -2,7 +2,8 @@
 //!
 //! A node's lines may be spread over overlapping files, and its clock may jump back or wrap around
 //! at midnight. Interleaving the nodes requires that time never goes back within a stream, so these
-//! problems are repaired first.
+//! problems are repaired first. For example, if `00:00:01` follows `23:59:59`, we add a day to it
+//! and to every later timestamp.
 
 use std::collections::BTreeMap;
 
@@ -104,11 +105,8 @@ fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
     }
 }
 
-/// Inserts a gap wherever the node's term or commit index decreases for an innocent reason.
-///
-/// A restart resets the commit index, and the node may log term 0 before it has read its disk. A
-/// line about a vote request may have the request's term, and a late line may come from the
-/// previous test. Nothing else explains a lower term, because the term has to survive a restart.
+/// Inserts a gap wherever the node's term or commit index decreases for an innocent reason. A
+/// restart resets the commit index, but it isn't such a reason for a term, which has to survive it.
 fn mark_unlogged_restarts<'a>(
     stream: Stream<'a>,
     merger: &TraceMerger<'_>,
@@ -126,17 +124,20 @@ fn mark_unlogged_restarts<'a>(
         if let Fact::State(report) = &statement.fact {
             let term = report.term.unwrap_or(last_term);
             let commit_index = report.commit_index.unwrap_or(last_commit_index);
-            let is_about_request = marked.last().is_some_and(|previous| {
-                matches!(previous.fact, Fact::Receives { .. })
-                    && previous.source_line.line == statement.source_line.line
-            });
 
             if term < last_term {
+                // A node may log term 0 before it has read its disk.
+                let is_starting = term == 0;
                 let is_within_error = last_term - term <= merger.format.max_term_error();
-                // An excerpt may leave out the previous test, but begin with its late lines.
+                // A line about a vote request may have the request's term.
+                let is_about_request = marked.last().is_some_and(|previous| {
+                    matches!(previous.fact, Fact::Receives { .. })
+                        && previous.source_line.line == statement.source_line.line
+                });
+                // The previous test's nodes may go on printing, even if an excerpt omits that test.
                 let may_be_from_other_test =
                     merger.follows_test || (merger.is_test && first_term == Some(last_term));
-                if term == 0 || is_about_request || is_within_error || may_be_from_other_test {
+                if is_starting || is_within_error || is_about_request || may_be_from_other_test {
                     marked.push(Statement { fact: Fact::Gap, ..statement });
                 }
             } else if commit_index < last_commit_index {

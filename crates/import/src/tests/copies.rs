@@ -101,7 +101,7 @@ fn a_term_that_a_pager_has_cut_is_not_used() {
 }
 
 #[test]
-fn an_opened_log_has_import_notes_but_its_exported_trace_does_not() {
+fn an_opened_log_keeps_its_import_notes_in_an_exported_trace() {
     let opened = crate::open(&excerpt("consul-and-nomad.log")).expect("a log");
 
     expect!["There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad"]

@@ -2,16 +2,11 @@
 
 use expect_test::expect;
 
-use super::{etcd_log, excerpt, import_logs};
-
-/// On kv-a, kv-b, and kv-c, Consul keeps rejecting kv-d "since we have a leader", which is kv-a.
-fn consul_log_without(omitted: &str) -> String {
-    let log = excerpt("lone-candidate.log");
-    log.lines().filter(|line| !line.contains(omitted)).collect::<Vec<_>>().join("\n")
-}
+use super::{etcd_log, excerpt, import_logs, without_lines_containing};
 
 #[test]
 fn nodes_that_reject_a_candidate_are_reported_as_keeping_their_leader() {
+    // On kv-a, kv-b, and kv-c, Consul keeps rejecting kv-d "since we have a leader", which is kv-a.
     let imported = import_logs(&[excerpt("lone-candidate.log")]);
 
     assert_eq!(imported.names(), ["kv-b", "kv-c", "10.7.0.11:8300", "10.7.0.14:8300"]);
@@ -26,7 +21,7 @@ fn nodes_that_reject_a_candidate_are_reported_as_keeping_their_leader() {
 
 #[test]
 fn followers_have_a_leader_even_if_its_log_is_missing() {
-    let imported = import_logs(&[consul_log_without("kv-a")]);
+    let imported = import_logs(&[without_lines_containing(&excerpt("lone-candidate.log"), "kv-a")]);
 
     expect!["Only n3 lost the leader and ran for election; n1 and n2 still had a leader; n3 had no known leader for about 2 s. Causes: n3 timeout. Unknown: whether the cluster has a leader"].assert_eq(&imported.changes().join("\n"));
     expect![[r#"

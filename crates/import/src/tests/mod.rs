@@ -49,6 +49,10 @@ fn excerpt(name: &str) -> String {
     std::fs::read_to_string(format!("{folder}/{name}")).expect("an excerpt")
 }
 
+fn without_lines_containing(log: &str, words: &str) -> String {
+    log.lines().filter(|line| !line.contains(words)).collect::<Vec<_>>().join("\n")
+}
+
 /// Imports `texts` as the files `1.log`, `2.log`, and so on, and replays the events.
 fn try_import(texts: &[impl AsRef<str>], options: &Options) -> Result<ReplayedImport, ImportError> {
     let names: Vec<_> = (1..=texts.len()).map(|number| format!("{number}.log")).collect();

@@ -2,14 +2,10 @@
 
 use expect_test::expect;
 
-use super::{excerpt, hashicorp_log, import_logs};
+use super::{excerpt, hashicorp_log, import_logs, without_lines_containing};
 use crate::format_date;
 
 const ANNOUNCEMENT: &str = "[INFO]  agent.server: New leader elected: payload=birch";
-
-fn without_lines_containing(log: &str, words: &str) -> String {
-    log.lines().filter(|line| !line.contains(words)).collect::<Vec<_>>().join("\n")
-}
 
 #[test]
 fn an_announced_leader_ends_the_outage_without_being_added_as_a_node() {

@@ -199,7 +199,8 @@ impl ElectionState {
                 Some(ReceivedTerm { term, sender: from, cause: cause.clone() });
         }
 
-        let is_from_current_leader = message.kind.is_leaders() && Some(message.term) >= self.term();
+        let is_from_current_leader =
+            message.kind.is_leader_only() && Some(message.term) >= self.term();
         if is_from_current_leader {
             self.last_leader_contact = Some((from, causes.sent_in_event));
         }

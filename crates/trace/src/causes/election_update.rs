@@ -177,7 +177,7 @@ impl NodeUpdate<'_> {
             }
             // An election that no timer triggered follows a successful PreVote round.
             Note::StoodForElection { waited: None, .. } => {
-                (CauseKind::Server, self.causes_of_win(Role::PreCandidate, "pre-votes"))
+                (CauseKind::Server, self.causes_of_win(Role::PreCandidate))
             }
             _ => (CauseKind::Timer, self.timeout_causes()),
         };
@@ -198,7 +198,7 @@ impl NodeUpdate<'_> {
         let mut causes = match self.state.transfer_request.take() {
             Some(request) => vec![request],
             None if self.state.role() == Some(Role::PreCandidate) => {
-                self.causes_of_win(Role::PreCandidate, "pre-votes")
+                self.causes_of_win(Role::PreCandidate)
             }
             None => self.timeout_causes(),
         };
@@ -274,13 +274,14 @@ impl NodeUpdate<'_> {
     }
 
     /// Explains a round of voting that the node won in `role`, with the start of the round and the
-    /// votes that it received. `vote_noun` is "votes" or "pre-votes."
-    fn causes_of_win(&self, role: Role, vote_noun: &str) -> Vec<CauseRef> {
+    /// votes that it received.
+    fn causes_of_win(&self, role: Role) -> Vec<CauseRef> {
         let round_start = self.state.cause_of_role(role);
         let votes = self.state.votes_received.values().cloned();
         let mut causes: Vec<CauseRef> = round_start.into_iter().chain(votes).collect();
         if !self.has_majority() {
-            causes.push(unseen_cause(format!("a majority of {vote_noun} for {}", self.id)));
+            let votes = if role == Role::PreCandidate { "pre-votes" } else { "votes" };
+            causes.push(unseen_cause(format!("a majority of {votes} for {}", self.id)));
         }
         causes
     }
@@ -338,7 +339,7 @@ impl NodeUpdate<'_> {
             }
         }
 
-        let causes = self.causes_of_win(Role::Candidate, "votes");
+        let causes = self.causes_of_win(Role::Candidate);
         let win = self.add_role_event("is the leader", causes);
         self.set_role(Role::Leader, win);
     }

@@ -140,9 +140,7 @@ impl Entries {
         let (&index, entry) =
             newest_first.find(|(_, entry)| entry.command.as_ref().is_some_and(writes_value))?;
 
-        let not_seen =
-            || unseen_cause(format!("how {node} learned that entry {index} is committed"));
-        let commit = self.commit_cause(node, index).unwrap_or_else(not_seen);
+        let commit = self.commit_cause(node, index).unwrap_or_else(|| unseen_commit(node, index));
         let causes = vec![entry.cause.clone(), commit];
 
         // We never see an entry being applied, so place that right after its last cause.
@@ -229,8 +227,7 @@ impl Entries {
                 .filter(|arrival| arrival.to == node)
                 .and_then(|arrival| arrival.causes.content.clone());
             let leader_commit = || self.commit_cause(member.leader?, index.get());
-            let not_seen =
-                || unseen_cause(format!("how {node} learned that entry {index} is committed"));
+            let not_seen = || unseen_commit(node, index.get());
             vec![from_message.or_else(leader_commit).unwrap_or_else(not_seen)]
         };
 
@@ -303,6 +300,10 @@ fn entry_of_unknown_origin(event: &Event<'_>, node: NodeId, entry: &Entry) -> Kn
     let origin = unseen_cause(format!("how {node} got entry {index}"));
     let cause = event.add_state(node, &format!("has entry {index} of term {term}"), [origin]);
     KnownEntry { term, command: parse_command(entry), cause }
+}
+
+fn unseen_commit(node: NodeId, index: u64) -> CauseRef {
+    unseen_cause(format!("how {node} learned that entry {index} is committed"))
 }
 
 /// Parses an entry's text, and returns its command if it's a write.

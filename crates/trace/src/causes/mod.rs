@@ -150,7 +150,7 @@ impl Causes {
     ) -> Option<Arrival<'a>> {
         let (from, to, message) = flight.between_nodes()?;
         let causes = self.in_flight.remove(&flight.id)?;
-        if fate == Fate::Dropped && message.kind.is_leaders() {
+        if fate == Fate::Dropped && message.kind.is_leader_only() {
             self.faults.record_drop(event, from, to);
         }
         if fate != Fate::Arrived {

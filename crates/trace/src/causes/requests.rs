@@ -186,10 +186,7 @@ impl Requests {
         self.pending.get_mut(id)?.entry = Some((leader, index));
 
         let request = self.pending.get(id)?;
-        let command = match &request.operation {
-            Operation::Write(command) => Some(Rc::new(command.clone())),
-            Operation::Read { .. } | Operation::Watch { .. } | Operation::Change(_) => None,
-        };
+        let command = request.operation.command().cloned().map(Rc::new);
 
         if request.to == leader {
             return Some((request.sent.clone(), command));

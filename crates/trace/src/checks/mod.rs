@@ -233,7 +233,7 @@ impl Checkers {
         match message.kind {
             Kind::Vote => self.record_vote_request(when, from, to, message.term),
             Kind::VoteResp if !message.reject => self.record_vote(when, from, to, message.term),
-            kind if kind.is_leaders() => {
+            kind if kind.is_leader_only() => {
                 self.record_leader(when, from, message.term);
                 self.coverage.count_entries_and_commits(message);
                 for (violation, facts) in self.log_checker.record_message(when, from, message) {
@@ -285,23 +285,20 @@ impl Checkers {
         });
     }
 
-    /// Whether we can say that `property` either holds or was violated.
-    fn has_verdict(&self, property: Property, system: System) -> bool {
-        if self.violations.iter().any(|violation| violation.property == property.name()) {
-            return true;
-        }
+    /// Whether we can say of any property that it holds or was violated.
+    pub(super) fn has_any_verdict(&self, system: System) -> bool {
+        // For etcd, properties are listed from the start, before any evidence has arrived.
+        system.is_etcd()
+            || !self.violations.is_empty()
+            || CHECKED_PROPERTIES.iter().any(|(property, _)| self.has_evidence_for(*property))
+    }
+
+    fn has_evidence_for(&self, property: Property) -> bool {
         if property == Property::Linearizability && self.why_responses_are_unchecked().is_some() {
             return false;
         }
-
-        // For etcd, properties are listed from the start, before any evidence has arrived.
         let (evidence_count, _unit) = self.count_evidence(property);
-        system.is_etcd() || evidence_count > 0
-    }
-
-    pub(super) fn has_any_verdict(&self, system: System) -> bool {
-        !self.violations.is_empty()
-            || CHECKED_PROPERTIES.iter().any(|(property, _)| self.has_verdict(*property, system))
+        evidence_count > 0
     }
 
     /// For each violated property, lists the facts that contradict each other.

@@ -12,7 +12,7 @@ use kvorum_sim::cluster::{Action, DiskRecovery, FactKind, Fault, MessageRef, Sta
 
 use super::Cluster;
 use super::event_facts::shorten;
-use super::member::{Member, StoreContents};
+use super::member::{Member, Output, StoreContents};
 use crate::format::symptom::{Symptom, SymptomKind};
 use crate::format::{Status, System, TraceEvent, TraceEventKind};
 
@@ -40,22 +40,20 @@ impl Cluster {
     /// Applies an event to the part of the cluster that it's about.
     fn dispatch_event(&mut self, event: &TraceEventKind) {
         match event {
-            TraceEventKind::Begun(about) => {
-                self.checkers.reads_log_files = about.system == System::Logs;
+            TraceEventKind::Begun(system_info) => {
+                self.checkers.reads_log_files = system_info.system == System::Logs;
                 self.checkers.is_known_log_format =
-                    ["etcd", "hashicorp"].iter().any(|name| about.engine.starts_with(name));
-                self.system_info = about.clone();
+                    ["etcd", "hashicorp"].iter().any(|name| system_info.engine.starts_with(name));
+                self.system_info = system_info.clone();
             }
             TraceEventKind::Members { voters, learners } => self.set_members(voters, learners),
             TraceEventKind::Started { node } => self.start_process(NodeId(*node)),
             TraceEventKind::Ended { node, said } => self.end_process(NodeId(*node), said),
             TraceEventKind::Printed { node, line } => {
-                let is_problem = false;
-                self.record_output(NodeId(*node), line, is_problem);
+                self.record_output(NodeId(*node), line, Output::Printed);
             }
             TraceEventKind::Problem { node, sentence } => {
-                let is_problem = true;
-                self.record_output(NodeId(*node), sentence, is_problem);
+                self.record_output(NodeId(*node), sentence, Output::Problem);
             }
             TraceEventKind::Violated { property, sentence } => {
                 self.checkers.record_external_violation(self.event_stamp(), property, sentence)
@@ -210,12 +208,11 @@ impl Cluster {
         self.event_facts.add(FactKind::Fault(Fault::Ended { node, said }));
     }
 
-    /// Records a line that a process printed. If `is_problem` is true, the line instead describes
-    /// how the process violated the protocol.
-    fn record_output(&mut self, node: NodeId, line: &str, is_problem: bool) {
+    /// Adds a line to a member's output and to the event log.
+    fn record_output(&mut self, node: NodeId, line: &str, kind: Output) {
         let words = shorten(line);
         if let Some(member) = self.members.get_mut(&node) {
-            member.record_output(self.event_facts.now, Arc::clone(&words), is_problem);
+            member.record_output(self.event_facts.now, Arc::clone(&words), kind);
         }
 
         // In an imported trace, the line may describe a symptom that was found in the log files.
@@ -224,7 +221,8 @@ impl Cluster {
             self.checkers.has_unclear_writer = true;
         }
 
-        let is_problem = is_problem || symptom.is_some_and(|symptom| symptom.kind.is_problem());
+        let is_problem =
+            kind == Output::Problem || symptom.is_some_and(|symptom| symptom.kind.is_problem());
         self.event_facts.add(FactKind::Printed { node, words, is_problem });
     }
 

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::Time;
 use kvorum_raft::{Index, NodeId, Position, Term};
@@ -64,6 +65,14 @@ pub(crate) struct Member {
     /// The last line that the process printed, if it exited on its own.
     pub(crate) exit_message: Option<Arc<str>>,
     pub(crate) health: Option<Arc<Health>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Output {
+    /// A line that the process printed.
+    Printed,
+    /// A sentence about how the process violated the protocol.
+    Problem,
 }
 
 /// A term that a member received while its own term was lower.
@@ -151,16 +160,13 @@ impl Member {
         self.last_applied = index;
     }
 
-    /// Remembers a printed line or a protocol violation. If the list is full, the oldest is
-    /// dropped.
-    pub(crate) fn record_output(&mut self, now: Time, line: Arc<str>, is_problem: bool) {
-        if is_problem {
-            self.problems.drain(..self.problems.len().saturating_sub(MAX_PROBLEMS - 1));
-            self.problems.push_back(line);
-        } else {
-            let printed = Arc::make_mut(&mut self.printed);
-            printed.drain(..printed.len().saturating_sub(MAX_PRINTED_LINES - 1));
-            printed.push_back((now, line));
+    /// Remembers a line of output. If there are too many of its kind, the oldest is dropped.
+    pub(crate) fn record_output(&mut self, now: Time, line: Arc<str>, kind: Output) {
+        match kind {
+            Output::Printed => {
+                push_bounded(Arc::make_mut(&mut self.printed), (now, line), MAX_PRINTED_LINES);
+            }
+            Output::Problem => push_bounded(&mut self.problems, line, MAX_PROBLEMS),
         }
     }
 

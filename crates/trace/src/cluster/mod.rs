@@ -221,15 +221,9 @@ impl Cluster {
         let has_old_data = self.system_info.has_old_data
             || writes.is_incomplete
             || self.checkers.has_stopped_checking_clients;
-        let about = SystemInfo { has_old_data, ..self.system_info.clone() };
+        let system_info = SystemInfo { has_old_data, ..self.system_info.clone() };
 
-        let numbers = |list: &[NodeId]| list.iter().map(|node| node.0).collect::<Vec<_>>();
-        let members = TraceEventKind::Members {
-            voters: numbers(&self.voters),
-            learners: numbers(&self.learners),
-        };
-
-        let mut events = vec![TraceEventKind::Begun(about), members];
+        let mut events = vec![TraceEventKind::Begun(system_info), self.members()];
         for (node, member) in &self.members {
             self.summarize_member(*node, member, &mut events);
         }

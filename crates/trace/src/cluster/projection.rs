@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::history::message_trace;
-use kvorum_playground::history::message_trace::{LineState, MessageTrace};
+use kvorum_playground::history::message_trace::{self, LineState, MessageTrace};
 use kvorum_playground::history::stale_reads::StaleReads;
 use kvorum_playground::projection::cluster::cut_sides;
 use kvorum_playground::projection::request_trace;
@@ -109,11 +108,6 @@ impl Cluster {
         self.members.iter().map(node_role).collect()
     }
 
-    /// Builds the card of every message in flight.
-    pub(crate) fn message_details(&self) -> impl Iterator<Item = MessageDetail> + '_ {
-        self.flights.values().map(|flight| self.message_detail(flight))
-    }
-
     /// Builds a message's card. It only includes etcd's name for the message if the nodes run etcd.
     pub(crate) fn message_detail(&self, flight: &Flight) -> MessageDetail {
         let mut detail = flight.detail();
@@ -136,9 +130,7 @@ impl Cluster {
         let leader = members::leader(self).filter(|node| !is_old_leader(node));
 
         let is_available = |node: &&NodeId| {
-            self.members
-                .get(node)
-                .is_some_and(|member| member.status == Status::Running && !member.is_unreachable())
+            members::member_state(self, **node).is_some_and(|member| member.is_reachable)
         };
         let violation = self.checkers.violations.last().map(|violation| ViolationSummary {
             what: violation.property.to_string(),

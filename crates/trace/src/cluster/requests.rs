@@ -16,7 +16,7 @@ use super::visible_writes::{VisibleWrites, Write};
 use crate::format::message::truncate_entry_text;
 
 /// We keep this many finished requests for display.
-const MAX_ENDED: usize = 8;
+const MAX_FINISHED: usize = 8;
 
 /// The IDs for requests and responses start here, far above those of messages between nodes.
 const FIRST_CLIENT_FLIGHT_ID: u64 = 1 << 48;
@@ -192,7 +192,7 @@ impl Requests {
         });
 
         self.finished.push_front(trace);
-        self.finished.truncate(MAX_ENDED);
+        self.finished.truncate(MAX_FINISHED);
     }
 }
 

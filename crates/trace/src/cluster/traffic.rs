@@ -91,8 +91,8 @@ impl Cluster {
     /// Borrows the parts of the cluster that are needed to infer state from a message.
     fn inference(&mut self) -> Inference<'_> {
         let knows_voters = self.knows_voters();
-        let Self { system_info: about, voters, members, requests, event_facts, .. } = self;
-        Inference { about, voters, knows_voters, members, requests, event_facts }
+        let Self { system_info, voters, members, requests, event_facts, .. } = self;
+        Inference { system_info, voters, knows_voters, members, requests, event_facts }
     }
 }
 
@@ -157,7 +157,8 @@ impl Cluster {
         {
             let visible_writes = &mut self.requests.visible_writes;
             write.command.keys().for_each(|key| visible_writes.record_key(key));
-            // A write without a result stays in every summary, so the keys stay unchecked there too.
+            // A write without a result stays in every summary, so the keys stay unchecked there
+            // too.
             visible_writes.record_answer(write, &Answer::Unknown, self.events_applied);
         }
     }

@@ -159,7 +159,7 @@ impl Kind {
     }
 
     /// Whether only a leader sends this type of message.
-    pub(crate) const fn is_leaders(self) -> bool {
+    pub(crate) const fn is_leader_only(self) -> bool {
         matches!(self, Self::App | Self::Heartbeat | Self::Snap | Self::TimeoutNow)
     }
 }

@@ -1,9 +1,9 @@
 //! Symptoms, which are log lines about a node's health or about a decision that leads to an
 //! election.
 //!
-//! The trace format has no event for a symptom. Instead, `kvorum_import` writes a `printed` event
-//! that puts a fixed phrase in front of the log line, as in `it can't reach n2: connection refused`,
-//! and [`Symptom::parse`] recognizes that phrase later. This makes the phrases part of the trace
+//! The trace format has no event for a symptom. Instead, the importer writes a `printed` event that
+//! puts a fixed phrase in front of the log line, as in `it can't reach n2: connection refused`, and
+//! [`Symptom::parse`] recognizes that phrase later. This makes the phrases part of the trace
 //! format, so they must never be reworded.
 
 use std::fmt;

@@ -18,7 +18,7 @@ pub enum TimePrecision {
 }
 
 impl TimePrecision {
-    /// The phrase that's appended to [`SystemInfo::engine`] to record this resolution.
+    /// The phrase that's appended to [`SystemInfo::engine`] to record this precision.
     pub fn engine_suffix(self) -> &'static str {
         match self {
             Self::Exact => "",
@@ -27,7 +27,7 @@ impl TimePrecision {
         }
     }
 
-    /// Recovers a trace's resolution from the phrase that the importer added to the system's name.
+    /// Recovers a trace's precision from the phrase that the importer added to the system's name.
     pub(crate) fn from_system_info(info: &SystemInfo) -> Self {
         if info.engine.contains(Self::NoTimes.engine_suffix()) {
             Self::NoTimes

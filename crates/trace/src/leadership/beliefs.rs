@@ -70,6 +70,21 @@ impl Phase {
         self.clues.iter().any(|clue| clue.symptom.kind == kind)
     }
 
+    /// Whether the node has no leader, or is a follower that may not have found one yet.
+    fn may_lack_leader(&self) -> bool {
+        matches!(self.belief, Belief::Follower | Belief::NoLeader)
+    }
+
+    /// Counts the whole phase, from its start, as time without a leader.
+    fn relabel_as_leaderless(&mut self) {
+        self.belief = Belief::NoLeader;
+        self.max_silence = MAX_CANDIDATE_SILENCE;
+        // In such a phase, the term is that of the last candidacy rather than a follower's.
+        if !self.has_campaigned {
+            self.term = None;
+        }
+    }
+
     /// Returns the time since the last evidence that the node had no leader, or else since `at`.
     fn silence(&self, now: Time) -> Duration {
         now.since(self.at + self.leaderless.unwrap_or_default())
@@ -205,7 +220,6 @@ impl Knowledge {
             phase.at = now;
         }
 
-        let may_be_searching = matches!(phase.belief, Belief::Follower | Belief::NoLeader);
         let would_log_new_leader = phase.max_silence > Duration::ZERO;
         match clue.symptom.kind {
             // A node that's shutting down closes its own connections.
@@ -213,7 +227,7 @@ impl Knowledge {
             // The election may already be over, so this line doesn't prove that there's no leader.
             Kind::Candidacy if phase.belief == Belief::Unknown => phase.has_campaigned = true,
             Kind::Candidacy => return,
-            Kind::NoLeader => return self.record_still_no_leader(now),
+            Kind::NoLeader => return self.record_no_leader_found(now),
             // The line names a leader that the node had until now, so don't extend an older phase.
             Kind::Timeout if clue.symptom.peer.is_some() => {
                 self.begin_phase(now, Belief::NoLeader, None)
@@ -229,7 +243,7 @@ impl Knowledge {
                 self.begin_phase(now, Belief::Follower, None)
             }
             // The node has found its leader without logging it.
-            Kind::NewLeader if may_be_searching && !would_log_new_leader => {
+            Kind::NewLeader if phase.may_lack_leader() && !would_log_new_leader => {
                 self.update_belief(now, Belief::Follower, None)
             }
             Kind::LateHeartbeat | Kind::Transfer => self.infer_leader_role(now),
@@ -259,17 +273,15 @@ impl Knowledge {
         }
     }
 
-    /// Handles a line that says the node still hasn't found a leader. That proves it had none
-    /// during the whole current phase, even if it spent that time as a follower.
-    fn record_still_no_leader(&mut self, now: Time) {
+    /// Handles a line that says the node still hasn't found a leader, such as a hashicorp/raft
+    /// timeout with an empty `last-leader` field. It then had none as a follower either.
+    fn record_no_leader_found(&mut self, now: Time) {
         let phase = &mut self.current_phase;
-        let may_be_searching = matches!(phase.belief, Belief::Follower | Belief::NoLeader);
-        if may_be_searching && phase.silence(now) <= MAX_CANDIDATE_SILENCE {
-            if !phase.has_campaigned {
-                phase.term = None;
-            }
-            phase.belief = Belief::NoLeader;
-            phase.max_silence = MAX_CANDIDATE_SILENCE;
+
+        // After a long silence, the line may be about a later phase whose start is missing.
+        let is_about_this_phase = phase.silence(now) <= MAX_CANDIDATE_SILENCE;
+        if phase.may_lack_leader() && is_about_this_phase {
+            phase.relabel_as_leaderless();
         }
         self.record_no_leader(now);
     }

@@ -55,8 +55,8 @@ impl Leadership {
                 && matches!(kind, Kind::Shutdown | Kind::Transfer | Kind::AbortedTransfer)
         };
         let delay = clue.at.since(change.at);
-        // Until the former leader learns that it was replaced, its trouble is still the old
-        // trouble.
+        // Until the former leader learns that it was replaced, the fault that cost it the
+        // leadership may still be going on.
         let is_unaware = self.is_predecessor_unaware;
         match clue.symptom.kind {
             Kind::SlowDisk | Kind::DiskError | Kind::LateHeartbeat => {
@@ -164,12 +164,12 @@ impl Leadership {
 
         // Represent each series by one line. Prefer its last if it ended before the leader was
         // lost, and its first otherwise.
-        let candidates = recent_series.filter_map(|Series { first, last }| {
+        let lines = recent_series.filter_map(|Series { first, last }| {
             let preferred = if last.at <= lost_at { [last, first] } else { [first, last] };
             preferred.into_iter().find(|clue| clue.fits_election_at(start))
         });
 
-        let mut causes: Vec<&Clue> = candidates.filter(|clue| self.is_relevant(clue)).collect();
+        let mut causes: Vec<&Clue> = lines.filter(|clue| self.is_relevant(clue)).collect();
         causes.sort_by_key(|clue| clue.event_number);
         causes
     }

@@ -79,8 +79,8 @@ pub(crate) fn changes_and_phases<'a>(
     // Don't report durations more precisely than the timestamps allow.
     for phase in phases.values_mut().flatten() {
         phase.leaderless =
-            phase.leaderless.and_then(|span| leadership.resolution.round_duration(span));
-        phase.is_approximate = leadership.resolution == TimePrecision::Seconds;
+            phase.leaderless.and_then(|span| leadership.precision.round_duration(span));
+        phase.is_approximate = leadership.precision == TimePrecision::Seconds;
     }
     (changes, phases)
 }
@@ -111,7 +111,7 @@ pub(crate) struct Leadership {
     /// How long the node of `last_report` had been without a leader when it made the report.
     last_reporter_outage: Option<Outage>,
     open_elections: OpenElections,
-    resolution: TimePrecision,
+    precision: TimePrecision,
     /// Each node's *campaign*, which is its timeouts and candidacies since it last knew a leader.
     campaigns: SortedMap<NodeId, Series<Time>>,
     /// When each node last rejected a candidate because it still had a leader.
@@ -132,7 +132,7 @@ impl Leadership {
 
         let (node, symptom, fact) = match &event.what {
             TraceEventKind::Begun(system_info) => {
-                self.resolution = TimePrecision::from_system_info(system_info);
+                self.precision = TimePrecision::from_system_info(system_info);
                 return None;
             }
             TraceEventKind::Reported(report) => return self.on_report(report),
@@ -199,12 +199,8 @@ impl Leadership {
         let was_just_named = previous.leader == Some(report.node) && previous.node != report.node;
         let is_same_term = term.is_some() && previous.term == term;
         if report.role == Some(Role::Leader) && was_just_named && is_same_term {
-            return self.on_leader_report(
-                node,
-                term,
-                self.last_reporter_outage,
-                Account::Secondhand,
-            );
+            let outage = self.last_reporter_outage;
+            return self.on_leader_report(node, term, outage, Account::Secondhand);
         }
 
         if report.role.is_some() || report.leader.is_some() {
@@ -336,10 +332,12 @@ impl Leadership {
         self.is_recent(campaign.last).then_some(campaign.first)
     }
 
-    /// Returns the start time of each campaign that's still active.
+    fn active_campaigns(&self) -> impl Iterator<Item = (&NodeId, &Series<Time>)> {
+        self.campaigns.iter().filter(|(_, campaign)| self.is_recent(campaign.last))
+    }
+
     fn campaign_starts(&self) -> impl Iterator<Item = Time> {
-        let active = self.campaigns.values().filter(|campaign| self.is_recent(campaign.last));
-        active.map(|campaign| campaign.first)
+        self.active_campaigns().map(|(_, campaign)| campaign.first)
     }
 
     /// Whether something that happened at `time` is recent enough to explain what's happening now.
@@ -371,8 +369,8 @@ impl Leadership {
 
     /// Rounds `span` to the precision of the logs. Returns `None` if it's too short to measure.
     fn measure_outage(&self, span: Duration, node: Option<NodeId>) -> Option<Outage> {
-        let is_approximate = self.resolution == TimePrecision::Seconds;
-        Some(Outage { span: self.resolution.round_duration(span)?, node, is_approximate })
+        let is_approximate = self.precision == TimePrecision::Seconds;
+        Some(Outage { span: self.precision.round_duration(span)?, node, is_approximate })
     }
 
     /// Describes a change from the known leader to `winner` at this moment, with its causes.
@@ -457,11 +455,9 @@ impl Leadership {
             return None;
         }
 
-        let active_campaigns =
-            || self.campaigns.iter().filter(|(_, campaign)| self.is_recent(campaign.last));
-        let candidates: Vec<NodeId> = active_campaigns().map(|(node, _)| *node).collect();
+        let candidates: Vec<NodeId> = self.active_campaigns().map(|(node, _)| *node).collect();
         let first_attempt = self.campaign_starts().min()?;
-        let last_attempt = active_campaigns().map(|(_, campaign)| campaign.last).max()?;
+        let last_attempt = self.active_campaigns().map(|(_, campaign)| campaign.last).max()?;
 
         // A node is loyal if it was still rejecting candidates around the last attempt.
         let mut loyal = Vec::new();

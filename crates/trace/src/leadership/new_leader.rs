@@ -4,6 +4,13 @@
 //! term settles the question. Without one, we look for other signs that the known leader is gone,
 //! such as a step-down or a node that was looking for a leader.
 //!
+//! ```text
+//! n1 is the leader of term 4
+//! n3 follows n2                  Ignored, because n3 may have been cut off since term 3.
+//! n1 steps down
+//! n3 follows n2                  Now this shows that n2 has taken over.
+//! ```
+//!
 //! When a new change begins, these functions return the previous one, which is then final.
 
 use kvorum_raft::NodeId;
@@ -197,7 +204,7 @@ impl Leadership {
         *self = Self {
             now: self.now,
             event_number: self.event_number,
-            resolution: self.resolution,
+            precision: self.precision,
             nodes: std::mem::take(&mut self.nodes),
             last_report: self.last_report,
             last_reporter_outage: self.last_reporter_outage,

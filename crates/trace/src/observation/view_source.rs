@@ -45,10 +45,8 @@ impl Observation {
                     Fate::Unknown => {}
                 },
                 TraceEventKind::Sent(message) if message.id == id => {
-                    let mut detail = self
-                        .shown()
-                        .cluster
-                        .message_detail(&Flight::from_message(message, event.at));
+                    let flight = Flight::from_message(message, event.at);
+                    let mut detail = self.shown().cluster.message_detail(&flight);
                     detail.fields.push((MessageDetail::ENDED, outcome.to_string()));
                     return Some(detail);
                 }
@@ -233,7 +231,9 @@ impl ViewSource for Observation {
 
     /// Returns the oldest `max` messages in flight, along with the total number in flight.
     fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
-        let mut messages: Vec<_> = self.shown().cluster.message_details().collect();
+        let cluster = &self.shown().cluster;
+        let mut messages: Vec<_> =
+            cluster.flights.values().map(|flight| cluster.message_detail(flight)).collect();
         let total = messages.len();
         messages.sort_by_key(|message| (message.sent_at, message.id));
         messages.truncate(max);

@@ -192,22 +192,17 @@ fn a_twin_copies_the_members_and_faults_of_the_real_cluster() {
         |voters: &[u32]| TraceEventKind::Members { voters: voters.to_vec(), learners: vec![5] };
 
     // In the real cluster, n2 is removed, n3 is killed, and a link is cut. n5 is a learner.
+    let election_timeout = Duration::from_secs(1);
+    let heartbeat = Duration::from_millis(100);
+    let system_info = SystemInfo { election_timeout, heartbeat, ..SystemInfo::default() };
     let mut observation = Observation::new(Source::Live);
-    let events = vec![
-        at(
-            0,
-            TraceEventKind::Begun(SystemInfo {
-                election_timeout: Duration::from_secs(1),
-                heartbeat: Duration::from_millis(100),
-                ..SystemInfo::default()
-            }),
-        ),
+    observation.hear(vec![
+        at(0, TraceEventKind::Begun(system_info)),
         at(0, members(&[1, 2, 3, 4])),
         at(1, members(&[1, 3, 4])),
         done(2, "kill n3"),
         done(3, "cut n1 -> n4"),
-    ];
-    observation.hear(events);
+    ]);
 
     let mut playground = Playground::new(3, 1);
     begin_twin(&mut playground, &observation.view());

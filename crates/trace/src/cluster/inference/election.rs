@@ -49,7 +49,7 @@ impl Inference<'_> {
         let waited = if member.pre_vote_term == request.term || request.transfer {
             None
         } else {
-            Some(now.since(member.timer_reset_at).max(self.about.election_timeout))
+            Some(now.since(member.timer_reset_at).max(self.system_info.election_timeout))
         };
 
         member.timer_reset_at = now;
@@ -58,7 +58,7 @@ impl Inference<'_> {
         member.voted_for = Some(node);
 
         let term = Term(request.term);
-        if self.about.system.is_etcd() {
+        if self.system_info.system.is_etcd() {
             let transfer = request.transfer;
             self.event_facts.note(node, Note::StoodForElection { term, waited, transfer });
         } else {
@@ -200,7 +200,7 @@ impl Inference<'_> {
         let term = Term(member.term);
         if was_seen_to_win {
             self.event_facts.note(node, Note::BecameLeader { term, votes });
-        } else if !self.about.system.is_etcd() {
+        } else if !self.system_info.system.is_etcd() {
             self.event_facts.change(node, RaftChange::Became { role: RoleKind::Leader, term });
         }
     }

@@ -41,7 +41,7 @@ use crate::format::{Role, System, SystemInfo};
 /// The parts of a cluster that a message between members can change, and the parts needed to
 /// interpret it.
 pub(crate) struct Inference<'a> {
-    pub(crate) about: &'a SystemInfo,
+    pub(crate) system_info: &'a SystemInfo,
     pub(crate) voters: &'a [NodeId],
     pub(crate) knows_voters: bool,
     pub(crate) members: &'a mut SortedMap<NodeId, Member>,
@@ -57,7 +57,7 @@ impl Inference<'_> {
 
         // Unlike etcd, another program may send messages that say nothing about its Raft state, or
         // restart without its saved state.
-        if !self.about.system.is_etcd() {
+        if !self.system_info.system.is_etcd() {
             if message.kind == Kind::Other || sender.status == Status::Down || from == to {
                 return;
             }
@@ -88,13 +88,13 @@ impl Inference<'_> {
             Kind::Vote => self.on_vote_request_sent(from, message),
             Kind::VoteResp => self.on_vote_response_sent(from, to, message),
             Kind::AppResp | Kind::HeartbeatResp => self.on_follower_message_sent(from, to, message),
-            kind if kind.is_leaders() => self.on_leader_message_sent(from, to, message),
+            kind if kind.is_leader_only() => self.on_leader_message_sent(from, to, message),
             _ => {}
         }
 
         // A candidate or leader would have revealed its role by now, so assume that any other
         // sender is a follower. That doesn't hold for log files, which may omit messages.
-        if self.about.system != System::Logs
+        if self.system_info.system != System::Logs
             && let Some(sender) = self.members.get_mut(&from)
             && sender.role.is_none()
         {
@@ -159,7 +159,7 @@ impl Inference<'_> {
             Kind::AppResp if message.term == receiver.term => {
                 self.on_append_response_received(to, from, message);
             }
-            kind if kind.is_leaders() && message.term >= receiver.term => {
+            kind if kind.is_leader_only() && message.term >= receiver.term => {
                 self.on_leader_message_received(to, message);
             }
             _ => {}

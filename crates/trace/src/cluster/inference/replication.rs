@@ -73,7 +73,7 @@ impl Inference<'_> {
         let copies = agreement(self.voters, self.voters.iter().filter(has_entry).count());
 
         // If we haven't seen the entry, we only trust etcd to commit one from its own term.
-        let is_etcd = self.about.system.is_etcd();
+        let is_etcd = self.system_info.system.is_etcd();
         let own_term = match member.log.get(commit_index) {
             Some(entry) => entry.term == member.term,
             None => is_etcd,
@@ -108,7 +108,7 @@ impl Inference<'_> {
         if !response.reject && follower != leader {
             let match_index = member.match_indexes.or_default(follower);
             *match_index = response.index.max(*match_index);
-        } else if self.about.system.is_etcd() {
+        } else if self.system_info.system.is_etcd() {
             // etcd goes back to the follower's hint, and at least to before the rejected index.
             let last_possible_match = response.reject_hint.min(response.index.saturating_sub(1));
             if let Some(next_index) = Index::new(last_possible_match + 1) {
@@ -139,7 +139,7 @@ impl Inference<'_> {
         if commit_index <= member.commit_index {
             return;
         }
-        if !self.about.system.is_etcd() && !log_appears_to_match(member, message) {
+        if !self.system_info.system.is_etcd() && !log_appears_to_match(member, message) {
             return;
         }
 
@@ -177,7 +177,7 @@ impl Inference<'_> {
 
     /// Whether the recipient of `response` could be the leader of the response's term.
     fn could_lead_term_of(&self, recipient: &Member, response: &RaftMessage) -> bool {
-        if self.about.system.is_etcd() {
+        if self.system_info.system.is_etcd() {
             return recipient.term >= response.term;
         }
 
@@ -203,7 +203,7 @@ impl Inference<'_> {
         }
 
         // Or it used to have the entry, so we assume that its program doesn't save the log.
-        if !self.about.system.is_etcd() {
+        if !self.system_info.system.is_etcd() {
             member.log.truncate_from(prev_index);
             member.commit_index = member.commit_index.min(prev_index - 1);
         }

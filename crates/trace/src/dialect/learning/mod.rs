@@ -102,11 +102,9 @@ impl LearnedNames {
 /// Explains how each of the program's own names was interpreted.
 impl fmt::Display for LearnedNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let phrases: Vec<_> = self
-            .custom_names()
-            .into_iter()
-            .map(|(name, key)| format!("`{name}` as {key}"))
-            .collect();
+        let names = self.custom_names();
+        let phrases: Vec<_> =
+            names.iter().map(|(name, key)| format!("`{name}` as {key}")).collect();
         write!(f, "Based on how the messages are used, Kvorum interpreted {}.", phrases.join(", "))
     }
 }
