@@ -14,9 +14,9 @@ const SKIPPED_FOLDERS: [&str; 3] = ["dist", "node_modules", "target"];
 /// The folders whose ignored tests are run by a step in `xtask/src/tasks/test`.
 const FOLDERS_WITH_IGNORED_TESTS: [&str; 7] = [
     "crates/cli/tests/server",
+    "crates/import",
     "crates/js/tests/programs/raft",
     "crates/lab",
-    "crates/trace",
     "tests/cli",
     "tests/e2e",
     "tests/store",
