@@ -6,7 +6,7 @@
 //! student.
 
 pub(crate) mod account;
-mod archive;
+pub(crate) mod archive;
 mod columns;
 mod duplicates;
 mod email;
@@ -23,7 +23,7 @@ pub(crate) mod roster;
 pub(crate) mod score;
 pub(crate) mod sender;
 pub(crate) mod skipped;
-mod spreadsheet;
+pub(crate) mod spreadsheet;
 pub(crate) mod table;
 pub(crate) mod worksheet;
 

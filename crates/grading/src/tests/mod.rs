@@ -7,4 +7,5 @@ mod handouts;
 mod platforms;
 mod practice;
 mod senders;
+mod spreadsheets;
 mod submissions;
