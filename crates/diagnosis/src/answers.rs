@@ -16,7 +16,6 @@ use super::evaluation::EvaluationExt;
 use super::history::History;
 use super::past_step::PastStep;
 use super::relevance::{Focus, PRIMARY, SECONDARY, Topics};
-use super::slice::Slice;
 use super::{Cause, Explanation, snapshots};
 
 /// How many lines to blame in the step that applied an entry, besides the write to the store.
@@ -120,14 +119,13 @@ fn has_key(data: &ProgramValue, key: &str) -> bool {
 /// changed the store.
 fn apply_causes(applying: &PastStep, write: &Write<'_>) -> Vec<Cause> {
     let ranked = applying.causes(None, &apply_topics(applying, write));
-    let evaluations = applying.evaluations();
-    let store_update = write_to_store(&evaluations, ranked.first());
+    let store_update = write_to_store(applying, ranked.first());
 
     let mut causes = Vec::new();
     if let Some(update) = store_update
         && write.is_repeated
     {
-        let checks = duplicate_checks(applying, &evaluations, update);
+        let checks = duplicate_checks(applying, update);
         causes.extend(checks.into_iter().map(|check| applying.cause(check)));
     }
     causes.extend(ranked);
@@ -147,11 +145,11 @@ fn apply_topics<'s>(applying: &'s PastStep, write: &Write<'_>) -> Topics<'s> {
         return topics.with_name("has", PRIMARY).with_name("includes", PRIMARY);
     }
     match write.command {
-        Command::Set { .. } => topics.with_text("set").with_name("value", SECONDARY),
+        Command::Set { .. } => topics.with_command("set").with_name("value", SECONDARY),
         Command::Cas { .. } => {
-            topics.with_text("cas").with_name("from", SECONDARY).with_name("value", SECONDARY)
+            topics.with_command("cas").with_name("from", SECONDARY).with_name("value", SECONDARY)
         }
-        Command::Delete { .. } => topics.with_text("delete").with_name("delete", SECONDARY),
+        Command::Delete { .. } => topics.with_command("delete").with_name("delete", SECONDARY),
         // Programs don't get these.
         Command::Txn(_) | Command::Renew { .. } | Command::Expire(_) => topics,
     }
@@ -159,16 +157,12 @@ fn apply_topics<'s>(applying: &'s PastStep, write: &Write<'_>) -> Topics<'s> {
 
 /// Finds where a duplicate request should have been caught before `write`: the first guard that
 /// looks in a collection, and the call that a missing check would precede.
-fn duplicate_checks<'e>(
-    applying: &PastStep,
-    evaluations: &'e [Evaluation],
-    write: &Evaluation,
-) -> Vec<&'e Evaluation> {
+fn duplicate_checks<'e>(applying: &'e PastStep, write: &Evaluation) -> Vec<&'e Evaluation> {
     let is_collection =
         |name: &String| snapshots::find_collection(&applying.memory, name).is_some();
     let looks_up = |guard: &&Evaluation| guard.site.fields.iter().any(is_collection);
-    let guards = Slice::new(evaluations, Some(write.line())).guards();
-    let call = write.parent.and_then(|parent| evaluations.get(parent));
+    let guards = applying.slice(write.line()).guards();
+    let call = write.parent.and_then(|parent| applying.evaluations().get(parent));
     guards.into_iter().find(looks_up).into_iter().chain(call).collect()
 }
 
@@ -178,23 +172,20 @@ pub(super) fn explain_overwritten_request(history: &History) -> Option<Explanati
     let OverwrittenRequest { request, arrival, responding, line } =
         first_overwritten_request(history)?;
 
+    let PastStep { node, at, .. } = responding;
     let background = format!(
-        "{} responded to request {request} at {}, even though the request's entry had been \
-         overwritten",
-        responding.node(),
-        responding.at
+        "{node} responded to request {request} at {at}, even though the request's entry had been \
+         overwritten"
     );
-    let mut causes = Vec::new();
-    causes.extend(responding.decision_for(line).map(|cause| responding.with_node_and_time(cause)));
+    let mut causes = Vec::from_iter(responding.dated_decision_for(line));
 
     // Blame the line that noted the request as pending.
-    let evaluations = arrival.evaluations();
-    let registration = snapshots::changed_collections(responding, arrival, &evaluations).last();
+    let registration = snapshots::changed_collections(responding, arrival).last();
     causes.extend(registration.map(|change| arrival.dated_cause(change)));
 
     // The node could have dropped the pending request when it stepped down.
     let step_down = history
-        .node_steps_back_from(responding.node(), responding)
+        .node_steps_back_from(responding.node, responding)
         .take_while(|past| past.index > arrival.index)
         .find(|past| past.step.before.is_leader() && !past.step.after.is_leader());
     if let Some(past) = step_down
@@ -242,11 +233,8 @@ fn is_overwritten(request: u64, arrival: &PastStep, later: &PastStep) -> bool {
 
 /// Guesses which evaluation wrote to the store: the last change that mentions `key`, or failing
 /// that, the first evaluation that used a variable that `decision` assigned.
-fn write_to_store<'e>(
-    evaluations: &'e [Evaluation],
-    decision: Option<&Cause>,
-) -> Option<&'e Evaluation> {
-    let change_by_key = evaluations.iter().rfind(|evaluation| {
+fn write_to_store<'e>(past: &'e PastStep, decision: Option<&Cause>) -> Option<&'e Evaluation> {
+    let change_by_key = past.find_last(|evaluation| {
         let mut names = evaluation.site.fields.iter().chain(&evaluation.site.variables);
         evaluation.changes_anything() && names.any(|name| name == "key")
     });
@@ -254,6 +242,7 @@ fn write_to_store<'e>(
         return change_by_key;
     }
 
+    let evaluations = past.evaluations();
     let decision_line = decision?.line;
     let index = evaluations.iter().rposition(|evaluation| evaluation.line() == decision_line)?;
     let assigned = &evaluations[index].site.assigns;

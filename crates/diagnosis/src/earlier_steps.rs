@@ -15,20 +15,18 @@ use super::evaluation::EvaluationExt;
 use super::history::History;
 use super::past_step::PastStep;
 use super::relevance::{self, PRIMARY, Topics};
-use super::slice::Slice;
 use super::{Cause, Explanation, answers, errors, follower_progress, reads, snapshots, violations};
 
 /// Tries the heuristics for this kind of mistake in order, and returns the first one that fits.
-pub(super) fn explain(
-    history: &History,
-    misstep: &Misstep,
-    wrong_line: Option<u32>,
-) -> Option<Explanation> {
+pub(super) fn explain(history: &History, misstep: &Misstep) -> Option<Explanation> {
     let last = history.last_step();
     match misstep {
-        Misstep::UnsafeCommit { index, .. } => unsaved_leader_entry(history, *index)
-            .or_else(|| follower_progress::explain_overcount(history, last, wrong_line, *index)),
-        Misstep::NoMajority { .. } => unreset_tally(history, misstep, wrong_line),
+        Misstep::UnsafeCommit { index, .. } => {
+            unsaved_leader_entry(history, *index).or_else(|| {
+                follower_progress::explain_overcount(history, last, history.wrong_line, *index)
+            })
+        }
+        Misstep::NoMajority { .. } => unreset_tally(history, misstep),
         Misstep::SecondVote { .. }
         | Misstep::Broke(Violation { evidence: Evidence::TwoVotes { .. }, .. }) => {
             unrecorded_own_vote(history).or_else(|| lost_vote(history))
@@ -36,11 +34,11 @@ pub(super) fn explain(
         Misstep::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
             answers::explain_overwritten_request(history)
                 .or_else(|| answers::explain_misapplied_entry(history, request.0))
-                .or_else(|| reads::explain_stale_read(history, request.0, wrong_line))
+                .or_else(|| reads::explain_stale_read(history, request.0))
         }
-        Misstep::StayedInCharge(_) => role_check_after(last, wrong_line),
+        Misstep::StayedInCharge(_) => role_check_after(last, history.wrong_line),
         Misstep::CommitWentBack => first_change_of_log(last),
-        Misstep::Failed(_) => errors::explain(history, wrong_line),
+        Misstep::Failed(_) => errors::explain(history),
         Misstep::SnapshotTerm { .. } => snapshots::explain_index_without_term(last),
         Misstep::UnsavedEntry(_) => missing_save(last, StateField::Log),
         Misstep::UnsavedVote { .. } => missing_save(last, StateField::Vote),
@@ -65,36 +63,27 @@ fn unsaved_leader_entry(history: &History, index: Index) -> Option<Explanation> 
         return None;
     }
 
-    let background = format!(
-        "{} appended entry {index} at {} but hasn't saved it",
-        appending.node(),
-        appending.at
-    );
+    let PastStep { node, at, .. } = appending;
+    let background = format!("{node} appended entry {index} at {at} but hasn't saved it");
     let cause = appending.last_change_of(&appending.name_of(StateField::Log)?);
     Some(Explanation::new(background, cause))
 }
 
 /// Checks whether a candidate won with votes left over from an earlier election, and blames the
 /// step that should have reset its tally.
-fn unreset_tally(
-    history: &History,
-    misstep: &Misstep,
-    wrong_line: Option<u32>,
-) -> Option<Explanation> {
+fn unreset_tally(history: &History, misstep: &Misstep) -> Option<Explanation> {
     let winning = history.last_step();
-    let tally = guess_tally_name(winning, misstep, wrong_line)?;
+    let tally = guess_tally_name(history, misstep)?;
 
     // The tally can only have leftovers if the node has run for election before.
     let mut elections = history.last_node_steps().skip(1).filter(|past| past.starts_election());
     let election = elections.next()?;
     let previous_election = elections.next()?;
-    let start = format!("{} started this election at {}", election.node(), election.at);
+    let start = format!("{} started this election at {}", election.node, election.at);
 
-    let evaluations = election.evaluations();
-    let reset = evaluations
-        .iter()
-        .find(|evaluation| evaluation.sets(&tally) || evaluation.site.assigns.contains(&tally));
-    let Some(reset) = reset else {
+    let resets_tally =
+        |reset: &Evaluation| reset.sets(&tally) || reset.site.assigns.contains(&tally);
+    let Some(reset) = election.find_first(resets_tally) else {
         // The missing reset belongs at the end of the function that increments the term.
         let cause = election.last_change_in_function_of(&winning.name_of(StateField::Term)?)?;
         return Some(Explanation::new(format!("{start} without resetting `{tally}`"), [cause]));
@@ -111,21 +100,17 @@ fn unreset_tally(
 }
 
 /// Guesses where a program counts its votes. That's the first field, other than Raft's own, that
-/// the `winning` vote changes and that the decision to become the leader reads.
-fn guess_tally_name(
-    winning: &PastStep,
-    misstep: &Misstep,
-    wrong_line: Option<u32>,
-) -> Option<String> {
-    let evaluations = winning.evaluations();
+/// the winning vote changes and that the decision to become the leader reads.
+fn guess_tally_name(history: &History, misstep: &Misstep) -> Option<String> {
+    let winning = history.last_step();
     let topics = relevance::topics_for(&winning.step, misstep);
-    let names_read = Slice::new(&evaluations, wrong_line).fields_read(&topics);
+    let names_read = winning.slice(history.wrong_line).fields_read(&topics);
     let raft_fields: Vec<_> =
         StateField::ALL.into_iter().filter_map(|field| winning.name_of(field)).collect();
 
-    evaluations
-        .iter()
-        .flat_map(|evaluation| evaluation.site.mutates.iter().chain(&evaluation.site.controls))
+    let sites = winning.evaluations().iter().map(|evaluation| &evaluation.site);
+    let mut changed_names = sites.flat_map(|site| site.mutates.iter().chain(&site.controls));
+    changed_names
         .find(|name| names_read.contains(name.as_str()) && !raft_fields.contains(name))
         .cloned()
 }
@@ -158,7 +143,7 @@ fn unrecorded_own_vote(history: &History) -> Option<Explanation> {
     let last = history.last_step();
     let campaign = previous_vote(history)?;
     let (_, term, candidate) = campaign.step.votes().next()?;
-    if candidate != last.node() || Some(term) != last.step.after.current_term {
+    if candidate != last.node || Some(term) != last.step.after.current_term {
         return None;
     }
     let is_recorded = campaign.step.after.voted_for == Some(candidate);
@@ -202,7 +187,7 @@ fn lost_vote(history: &History) -> Option<Explanation> {
         Event::Start { .. } => ("restarted without", topics.with_name("saved", PRIMARY)),
         _ => ("dropped", topics),
     };
-    let background = format!("{} {how} its first vote at {}", loss.node(), loss.at);
+    let background = format!("{} {how} its first vote at {}", loss.node, loss.at);
 
     let causes = vote_loss_causes(loss, &second_vote.name_of(StateField::Vote)?, &topics);
     Some(Explanation::new(background, causes))
@@ -211,15 +196,12 @@ fn lost_vote(history: &History) -> Option<Explanation> {
 /// Blames the line of `loss` that overwrote the field `vote`, the call that led there, and then
 /// whatever that line depends on.
 fn vote_loss_causes(loss: &PastStep, vote: &str, topics: &Topics) -> Vec<Cause> {
-    let evaluations = loss.evaluations();
-    let change =
-        evaluations.iter().rfind(|evaluation| evaluation.sets(vote) && !evaluation.saves());
+    let change = loss.find_last(|evaluation| evaluation.sets(vote) && !evaluation.saves());
     // Clearing the vote is correct in a new term, so the mistake may lie in the call.
-    let call = change.and_then(|change| evaluations.get(change.parent?));
+    let call = change.and_then(|change| loss.evaluations().get(change.parent?));
 
-    let mut causes = Vec::new();
-    causes.extend(change.map(|change| loss.dated_cause(change)));
-    causes.extend(call.map(|call| loss.dated_cause(call)));
+    let suspects = change.into_iter().chain(call);
+    let mut causes: Vec<Cause> = suspects.map(|suspect| loss.dated_cause(suspect)).collect();
     causes.extend(loss.dated_causes(change.map(Evaluation::line), topics));
     causes
 }
@@ -233,10 +215,8 @@ fn reads_disk(evaluation: &Evaluation) -> bool {
 /// missing change of role would have come later.
 fn role_check_after(past: &PastStep, line: Option<u32>) -> Option<Explanation> {
     let role = past.name_of(StateField::Role)?;
-    let evaluations = past.evaluations();
-    let mut onward = evaluations.iter().skip_while(|evaluation| Some(evaluation.line()) != line);
-    let check =
-        onward.find(|evaluation| evaluation.is_condition() && evaluation.reads_field(&role))?;
+    let mut onward = past.evaluations().iter().skip_while(|earlier| Some(earlier.line()) != line);
+    let check = onward.find(|check| check.is_condition() && check.reads_field(&role))?;
     Some(Explanation::from_causes([past.cause(check)]))
 }
 
@@ -283,16 +263,14 @@ fn late_save(past: &PastStep, line: u32) -> Option<Explanation> {
 /// snapshot belongs before it.
 fn first_change_of_log(past: &PastStep) -> Option<Explanation> {
     let log = past.name_of(StateField::Log)?;
-    let evaluations = past.evaluations();
-    let change = evaluations.iter().find(|evaluation| evaluation.changes(&log))?;
-    let call = Slice::new(&evaluations, Some(change.line())).helper_call();
+    let change = past.find_first(|evaluation| evaluation.changes(&log))?;
+    let call = past.slice(change.line()).helper_call();
     Some(Explanation::from_causes([past.cause(call.unwrap_or(change))]))
 }
 
 /// Blames the last call to `stopTimer` in a step that left the node without a timer.
 fn stopped_timer(past: &PastStep) -> Option<Explanation> {
-    let evaluations = past.evaluations();
-    let stop = evaluations.iter().rfind(|evaluation| evaluation.reads_field("stopTimer"))?;
+    let stop = past.find_last(|evaluation| evaluation.reads_field("stopTimer"))?;
     Some(Explanation::from_causes([past.cause(stop)]))
 }
 
@@ -301,17 +279,17 @@ fn stopped_timer(past: &PastStep) -> Option<Explanation> {
 fn role_without_timer(history: &History) -> Option<Explanation> {
     let past =
         history.last_node_steps().find(|past| past.step.before.role != past.step.after.role)?;
-    if past.evaluations().iter().any(|evaluation| evaluation.reads_field("setTimer")) {
+    if past.find_first(|evaluation| evaluation.reads_field("setTimer")).is_some() {
         return None;
     }
 
-    let node = past.node();
+    let PastStep { node, at, .. } = past;
     let role = past.step.after.role?;
     if matches!(past.step.event, Event::Start { .. }) {
-        let background = format!("{node} started at {} without setting a timer", past.at);
+        let background = format!("{node} started at {at} without setting a timer");
         return Some(Explanation::new(background, restore_lines(past)));
     }
-    let background = format!("{node} became a {role} at {} without setting a timer", past.at);
+    let background = format!("{node} became a {role} at {at} without setting a timer");
     let cause = past.last_change_of(&past.name_of(StateField::Role)?);
     Some(Explanation::new(background, cause))
 }
@@ -341,16 +319,15 @@ fn simulated_restart(past: &PastStep) -> Option<Explanation> {
     let saved = effects.iter().rev().find_map(|effect| match &effect.kind {
         EffectKind::Save(data) => Some(data.clone()),
         _ => None,
-    });
+    })?;
 
-    let evaluations = source.evaluations(None, context, &Event::Start { saved: Some(saved?) });
+    let evaluations = source.evaluations(None, context, &Event::Start { saved: Some(saved) });
     let relevant = evaluations
         .iter()
         .filter(|evaluation| evaluation.parent.is_none() || reads_disk(evaluation));
     let at_restart = |evaluation| {
-        let cause = Cause::new(source, evaluation);
-        let part = format!("on restart, {}", cause.part);
-        Cause { part, ..cause }
+        let cause = past.cause(evaluation);
+        Cause { part: format!("on restart, {}", cause.part), ..cause }
     };
     Some(Explanation::from_causes(relevant.map(at_restart)))
 }

@@ -6,8 +6,6 @@
 //! and pick one that the peer's real log contradicts. Then we go back to the step where it got its
 //! value, which is either an update while the node was the leader or the election itself.
 
-use std::collections::BTreeSet;
-
 use kvorum_determinism::text::counts::counted;
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::cluster::ProgramStep;
@@ -18,7 +16,6 @@ use super::evaluation::EvaluationExt;
 use super::history::History;
 use super::past_step::PastStep;
 use super::relevance::{PRIMARY, Topics, name_of};
-use super::slice::Slice;
 use super::{Cause, Explanation};
 
 /// A number that a node keeps for one of its peers, such as `matchIndex.n2`.
@@ -87,10 +84,7 @@ pub(super) fn explain_overestimate(
 }
 
 /// Explains an error that was caused by a next index that points beyond the node's own log.
-pub(super) fn explain_index_beyond_log(
-    history: &History,
-    wrong_line: Option<u32>,
-) -> Option<Explanation> {
+pub(super) fn explain_index_beyond_log(history: &History) -> Option<Explanation> {
     let failing = history.last_step();
     // A failed step leaves no memory, so take the numbers from the step before it.
     let leader = history.last_node_steps().nth(1)?;
@@ -99,15 +93,14 @@ pub(super) fn explain_index_beyond_log(
     let contradiction =
         format!("its log has only {}", counted(log_length as u64, "entry", "entries"));
 
-    let evaluations = failing.evaluations();
-    let names_read = Slice::new(&evaluations, wrong_line).fields_read(&Topics::new(&failing.step));
+    let names_read = failing.fields_read_for(history.wrong_line);
     let mut next_indexes = numbers_of_peers(&leader.step, &leader.memory);
     next_indexes.retain(|number| {
         names_read.contains(number.name()) && number.name().to_lowercase().contains("next")
     });
 
     // The failing step may have set the bad index itself.
-    if let Some(number) = update_for_sender(failing, &evaluations, &next_indexes)
+    if let Some(number) = update_for_sender(failing, &next_indexes)
         && is_beyond(number.value)
     {
         return Some(explain_update(history, failing, &number, &contradiction));
@@ -124,34 +117,26 @@ pub(super) fn explain_index_beyond_log(
 
 /// Finds the one of `numbers` that belongs to the sender of the message that `past` received, and
 /// returns it with the value that `past` assigned to it.
-fn update_for_sender(
-    past: &PastStep,
-    evaluations: &[Evaluation],
-    numbers: &[PeerNumber],
-) -> Option<PeerNumber> {
+fn update_for_sender(past: &PastStep, numbers: &[PeerNumber]) -> Option<PeerNumber> {
     let Event::Receive { from, .. } = past.step.event else { return None };
     let number = numbers.iter().find(|number| number.peer == from)?;
-    let value = last_setter(evaluations, number.name())?.value.as_ref()?.parse().ok()?;
+    let value = last_setter(past, number.name())?.value.as_ref()?.parse().ok()?;
     Some(PeerNumber { value, ..number.clone() })
 }
 
-/// Looks for a peer's number that `wrong_line` depends on, and that the leader kept from an earlier
-/// term instead of resetting it when it was elected.
-pub(super) fn explain_leftover_number(
-    history: &History,
-    wrong_line: Option<u32>,
-) -> Option<Explanation> {
+/// Looks for a peer's number that the wrong line depends on, and that the leader kept from an
+/// earlier term instead of resetting it when it was elected.
+pub(super) fn explain_leftover_number(history: &History) -> Option<Explanation> {
     let past = history.last_step();
     let election = history.last_node_steps().find(|past| !past.step.before.is_leader())?;
-    let evaluations = past.evaluations();
-    let names_read = Slice::new(&evaluations, wrong_line).fields_read(&Topics::new(&past.step));
+    let names_read = past.fields_read_for(history.wrong_line);
 
     // A value of 0 or 1 is what a reset would have left anyway.
     let is_leftover = |number: &PeerNumber| {
         number.value > 1.0
             && names_read.contains(number.name())
             && number.predates(election)
-            && last_setter(&election.evaluations(), number.name()).is_none()
+            && last_setter(election, number.name()).is_none()
     };
     let number = numbers_of_peers(&past.step, &past.memory).into_iter().find(is_leftover)?;
     Some(explain_value_at_election(election, &number))
@@ -170,7 +155,7 @@ fn trace_to_origin(
     contradiction: &str,
 ) -> Option<Explanation> {
     let is_origin = |past: &&PastStep| !past.step.before.is_leader() || !number.predates(past);
-    let origin = history.node_steps_back_from(counting.node(), counting).find(is_origin)?;
+    let origin = history.node_steps_back_from(counting.node, counting).find(is_origin)?;
     Some(if origin.step.before.is_leader() {
         explain_update(history, origin, number, contradiction)
     } else {
@@ -191,8 +176,7 @@ fn find_false_number(
     let entry = step.after.log.get(offset)?;
     let program_index = index_in_program(counting, index)?;
 
-    let evaluations = counting.evaluations();
-    let names_read = Slice::new(&evaluations, line).fields_read(&Topics::new(step));
+    let names_read = counting.fields_read_for(line);
     let mut numbers = numbers_of_peers(step, memory);
     numbers.retain(|number| names_read.contains(number.name()));
 
@@ -228,21 +212,18 @@ fn explain_update(
     number: &PeerNumber,
     contradiction: &str,
 ) -> Explanation {
+    let PastStep { node, at, .. } = origin;
     let value = number.value;
-    let background = format!(
-        "{} set `{}` to {value} at {}, but {contradiction}",
-        origin.node(),
-        number.path.join("."),
-        origin.at
-    );
+    let path = number.path.join(".");
+    let background = format!("{node} set `{path}` to {value} at {at}, but {contradiction}");
 
-    let evaluations = origin.evaluations();
-    let Some(setter) = last_setter(&evaluations, number.name()) else {
+    let Some(setter) = last_setter(origin, number.name()) else {
         return Explanation::new(background, []);
     };
 
-    let names_read = Slice::new(&evaluations, Some(setter.line())).input_names();
-    let mut causes = sender_causes(history, origin, &names_read, value).unwrap_or_default();
+    let field = source_field(origin, setter, value);
+    let mut causes =
+        field.and_then(|name| sender_causes(history, origin, name)).unwrap_or_default();
 
     // Blame the leader too, because it may have misread a number that was true.
     let topics = Topics::new(&origin.step).with_name(number.name(), PRIMARY);
@@ -250,72 +231,67 @@ fn explain_update(
     Explanation::new(background, causes)
 }
 
-/// If one of `names_read` is a field of the message that `receiving` got, and holds `value` give or
-/// take one, blames the sender's lines that computed that field.
-fn sender_causes(
-    history: &History,
-    receiving: &PastStep,
-    names_read: &BTreeSet<&str>,
-    value: f64,
-) -> Option<Vec<Cause>> {
+/// Finds the field of the received message from which `setter` got `value`, such as `lastIndex` in
+/// `this.matchIndex[from] = msg.lastIndex`.
+fn source_field<'p>(receiving: &'p PastStep, setter: &Evaluation, value: f64) -> Option<&'p str> {
+    let names_read = receiving.slice(setter.line()).input_names();
+    // The leader may have added or subtracted one, as between a match index and a next index.
     let carries_value = |field: &ProgramValue| match field {
         ProgramValue::Number(number) => (number - value).abs() <= 1.0,
         _ => false,
     };
+
     let mut fields = receiving.received_message()?.nested_fields();
     let (name, _) =
         fields.find(|(name, field)| names_read.contains(name) && carries_value(field))?;
+    Some(name)
+}
 
+/// Blames the sender's lines that computed the field `name` of the message that `receiving` got.
+fn sender_causes(history: &History, receiving: &PastStep, name: &str) -> Option<Vec<Cause>> {
     let sender = history.sender_of(receiving)?;
-    let evaluations = sender.evaluations();
+    // The number describes the sender's log, so favor an input that mentions the log.
     let topics = Topics::new(&sender.step).with_field(StateField::Log, PRIMARY);
-    Some(sender.causes_with_best_input(last_setter(&evaluations, name)?, &topics))
+    Some(sender.causes_with_best_input(last_setter(sender, name)?, &topics))
 }
 
 /// Explains a number that was already false when the node became the leader.
 fn explain_value_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
-    let PastStep { step, at, .. } = election;
+    let PastStep { node, at, .. } = election;
     let origin = if number.predates(election) {
         "left over from an earlier term"
     } else {
         "although no follower had confirmed anything"
     };
     let path = number.path.join(".");
-    let background = format!(
-        "{} became the leader at {at} with `{path}` set to {}, {origin}",
-        step.node(),
-        number.value
-    );
+    let value = number.value;
+    let background =
+        format!("{node} became the leader at {at} with `{path}` set to {value}, {origin}");
 
-    let evaluations = election.evaluations();
-    let reset = place_of_reset(election, &evaluations, number.name());
+    let reset = place_of_reset(election, number.name());
     Explanation::new(background, reset.map(|reset| election.dated_cause(reset)))
 }
 
 /// Finds where `election` reset the peers' numbers called `name`, or where it should have.
-fn place_of_reset<'e>(
-    election: &PastStep,
-    evaluations: &'e [Evaluation],
-    name: &str,
-) -> Option<&'e Evaluation> {
-    if let Some(setter) = last_setter(evaluations, name) {
+fn place_of_reset<'e>(election: &'e PastStep, name: &str) -> Option<&'e Evaluation> {
+    if let Some(setter) = last_setter(election, name) {
         return Some(setter);
     }
 
-    let skips_reset = |guard: &&Evaluation| guard.is_false() && guard.site.controls == [name];
-    if let Some(guard) = evaluations.iter().find(skips_reset) {
+    let skips_reset = |guard: &Evaluation| guard.is_false() && guard.site.controls == [name];
+    if let Some(guard) = election.find_first(skips_reset) {
         return Some(guard);
     }
 
     // The missing reset belongs next to that of another number, or else to the change of role.
     let others = numbers_of_peers(&election.step, &election.memory);
-    let other_reset = others.iter().find_map(|other| last_setter(evaluations, other.name()));
-    other_reset.or_else(|| last_setter(evaluations, &election.name_of(StateField::Role)?))
+    let other_reset = others.iter().find_map(|other| last_setter(election, other.name()));
+    other_reset.or_else(|| last_setter(election, &election.name_of(StateField::Role)?))
 }
 
 /// The last evaluation, other than a condition, that sets the field `name`.
-fn last_setter<'e>(evaluations: &'e [Evaluation], name: &str) -> Option<&'e Evaluation> {
-    evaluations.iter().rfind(|evaluation| !evaluation.is_condition() && evaluation.sets(name))
+fn last_setter<'e>(past: &'e PastStep, name: &str) -> Option<&'e Evaluation> {
+    past.find_last(|evaluation| !evaluation.is_condition() && evaluation.sets(name))
 }
 
 /// Collects every number in `memory` that belongs to a node, because it's stored under a peer's ID

@@ -1,5 +1,7 @@
 //! Replays a recording to collect every step that its programs took, and searches those steps.
 
+use std::cell::OnceCell;
+
 use kvorum_raft::NodeId;
 use kvorum_script::recording::Recording;
 use kvorum_script::recording::replay::step_to_instant;
@@ -9,11 +11,13 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, Source};
 
 use super::Cause;
 use super::evaluation::EvaluationExt;
-use super::past_step::{PastStep, message_builder};
+use super::past_step::PastStep;
 
 pub(super) struct History {
     /// The steps of all nodes. If a step is wrong, it is the last.
     steps: Vec<PastStep>,
+    /// The line of the last step to investigate, if that step is wrong.
+    pub(super) wrong_line: Option<u32>,
 }
 
 impl History {
@@ -24,15 +28,15 @@ impl History {
         events: u64,
         wrong: &WrongStep,
     ) -> Option<(Self, Misstep)> {
-        let (Self { mut steps }, run) = Self::replay(recording, events)?;
+        let (mut history, run) = Self::replay(recording, events)?;
         let (misstep, step) = run.misstep().filter(|(misstep, _)| **misstep == wrong.misstep)?;
 
         // Drop any steps that were recorded after the wrong one.
         let is_wrong_step = |past: &PastStep| {
             (&past.step.context, &past.step.event) == (&step.context, &step.event)
         };
-        steps.truncate(steps.iter().rposition(is_wrong_step)? + 1);
-        Some((Self { steps }, misstep.clone()))
+        history.steps.truncate(history.steps.iter().rposition(is_wrong_step)? + 1);
+        Some((history, misstep.clone()))
     }
 
     /// Replays `events` events, stopping early at a wrong step. Returns `None` if a program is a
@@ -55,9 +59,11 @@ impl History {
                 let memory = memory.cloned().unwrap_or_default();
                 steps.push(PastStep {
                     index: steps.len(),
+                    node: step.node(),
                     at: cluster.now(),
                     step: step.clone(),
                     memory,
+                    evaluations: OnceCell::new(),
                 });
             }
         };
@@ -74,12 +80,12 @@ impl History {
         while !run.has_wrong_step() && run.cluster().events() < events && run.step().is_some() {
             record_steps(&run);
         }
-        Some((Self { steps }, run))
+        Some((Self { steps, wrong_line: None }, run))
     }
 
     /// Keeps only the steps that `nodes` took, and renumbers them.
     pub(super) fn retain(&mut self, nodes: &[NodeId]) {
-        self.steps.retain(|past| nodes.contains(&past.node()));
+        self.steps.retain(|past| nodes.contains(&past.node));
         for (index, past) in self.steps.iter_mut().enumerate() {
             past.index = index;
         }
@@ -100,7 +106,7 @@ impl History {
     }
 
     pub(super) fn steps_of(&self, node: NodeId) -> impl Iterator<Item = &PastStep> {
-        self.newest_first().filter(move |past| past.node() == node)
+        self.newest_first().filter(move |past| past.node == node)
     }
 
     /// The steps that `node` took up to and including `past`, newest first.
@@ -109,12 +115,12 @@ impl History {
         node: NodeId,
         past: &PastStep,
     ) -> impl Iterator<Item = &PastStep> {
-        self.back_from(past).filter(move |earlier| earlier.node() == node)
+        self.back_from(past).filter(move |earlier| earlier.node == node)
     }
 
     /// Finds the latest step, up to `past`, in which the same node received `request`.
     pub(super) fn request_arrival(&self, past: &PastStep, request: u64) -> Option<&PastStep> {
-        let mut own = self.node_steps_back_from(past.node(), past);
+        let mut own = self.node_steps_back_from(past.node, past);
         own.find(|earlier| matches!(earlier.step.event, Event::Request { id, .. } if id == request))
     }
 
@@ -122,7 +128,7 @@ impl History {
     /// several times, this picks the latest.
     pub(super) fn sender_of(&self, past: &PastStep) -> Option<&PastStep> {
         let Event::Receive { from, message } = &past.step.event else { return None };
-        let sent = EffectKind::Send { to: past.node(), message: message.clone() };
+        let sent = EffectKind::Send { to: past.node, message: message.clone() };
         let sends =
             |earlier: &&PastStep| earlier.step.effects.iter().any(|effect| effect.kind == sent);
         self.node_steps_back_from(*from, past).find(sends)
@@ -132,7 +138,7 @@ impl History {
     pub(super) fn message_builder_line(&self, past: &PastStep) -> Option<(&PastStep, u32)> {
         let message = past.received_message()?;
         let sender = self.sender_of(past)?;
-        Some((sender, message_builder(&sender.evaluations(), message)?.site.first_line))
+        Some((sender, sender.message_builder(message)?.line()))
     }
 
     /// Blames the line that filled in the message that `past` received. Unlike
@@ -141,24 +147,21 @@ impl History {
     pub(super) fn message_builder_cause(&self, past: &PastStep) -> Option<Cause> {
         let message = past.received_message()?;
         let sender = self.sender_of(past)?;
-        let evaluations = sender.evaluations();
 
         let count_fields_built = |evaluation: &&Evaluation| {
             message.nested_fields().filter(|(name, _)| evaluation.builds(name)).count()
         };
-        let builder = evaluations
+        let candidates = sender
+            .evaluations()
             .iter()
-            .filter(|evaluation| {
-                !evaluation.site.is_in_helper && count_fields_built(evaluation) > 0
-            })
-            .max_by_key(count_fields_built)?;
-        Some(
-            sender.with_node_and_time(sender.cause(builder).described_as("this built the message")),
-        )
+            .filter(|candidate| !candidate.site.is_in_helper && count_fields_built(candidate) > 0);
+        let builder = candidates.max_by_key(count_fields_built)?;
+        let cause = sender.cause(builder).described_as("this built the message");
+        Some(sender.with_node_and_time(cause))
     }
 
     /// The steps of the node that took the last step, newest first.
     pub(super) fn last_node_steps(&self) -> impl Iterator<Item = &PastStep> {
-        self.steps_of(self.last_step().node())
+        self.steps_of(self.last_step().node)
     }
 }

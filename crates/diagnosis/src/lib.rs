@@ -132,19 +132,20 @@ impl Cause {
 /// is empty if the program's engine can't list evaluations, or if the replay doesn't reproduce the
 /// step.
 pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explanation {
-    let Some((history, misstep)) = History::up_to(recording, events, wrong) else {
+    let Some((mut history, misstep)) = History::up_to(recording, events, wrong) else {
         return Explanation::default();
     };
-    let last = history.last_step();
 
     // If shared code sent the offending message, investigate the line that built it instead.
     let reported_line = wrong.lines.first().map(|(line, _)| *line);
     let origin = reported_line
-        .and_then(|line| last.output_origin(line))
+        .and_then(|line| history.last_step().output_origin(line))
         .map(|cause| (cause.line, cause.text));
     let wrong_line = origin.as_ref().map(|(line, _)| *line).or(reported_line);
+    history.wrong_line = wrong_line;
 
-    let earlier = earlier_steps::explain(&history, &misstep, wrong_line).unwrap_or_default();
+    let last = history.last_step();
+    let earlier = earlier_steps::explain(&history, &misstep).unwrap_or_default();
 
     // Once a wrong response has been traced, it doesn't matter how the log was committed.
     let is_wrong_response =

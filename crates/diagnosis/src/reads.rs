@@ -13,17 +13,12 @@ use super::evaluation::EvaluationExt;
 use super::history::History;
 use super::past_step::PastStep;
 use super::relevance::{Focus, PEERS, PRIMARY, SECONDARY, Topics};
-use super::slice::Slice;
 use super::snapshots::changed_collections;
 use super::{Cause, Explanation, follower_progress};
 
 /// Explains why the node responded to a read from outdated state. Returns `None` if the request was
 /// appended to the log, or if the node's commit index was recent enough.
-pub(super) fn explain_stale_read(
-    history: &History,
-    request: u64,
-    wrong_line: Option<u32>,
-) -> Option<Explanation> {
+pub(super) fn explain_stale_read(history: &History, request: u64) -> Option<Explanation> {
     let arrival = history.request_arrival(history.last_step(), request)?;
     let is_logged = arrival.step.before.log.len() != arrival.step.after.log.len();
     if is_logged {
@@ -31,7 +26,7 @@ pub(super) fn explain_stale_read(
     }
 
     let responding = history.last_step();
-    let node = responding.node();
+    let node = responding.node;
     let state = &responding.step.after;
     let known_commit = count(state.commit_index);
     let cluster_commit =
@@ -52,28 +47,22 @@ pub(super) fn explain_stale_read(
 
     // A replaced leader may have counted confirmations from an earlier term.
     if successor.is_some()
-        && let Some(leftover) = follower_progress::explain_leftover_number(history, wrong_line)
+        && let Some(leftover) = follower_progress::explain_leftover_number(history)
     {
         return leftover.with_preface(&background);
     }
 
     let is_new_leader = state.is_leader() && successor.is_none();
-    let mut causes = missing_check_causes(history, arrival, wrong_line, is_new_leader);
-    causes.extend(responding.causes(wrong_line, &topics));
+    let mut causes = missing_check_causes(history, arrival, is_new_leader);
+    causes.extend(responding.causes(history.wrong_line, &topics));
     Some(Explanation::new(background, causes))
 }
 
 /// Blames the lines that queued the read, if any did, and then the place where the node should have
 /// checked that it may serve reads.
-fn missing_check_causes(
-    history: &History,
-    arrival: &PastStep,
-    wrong_line: Option<u32>,
-    is_new_leader: bool,
-) -> Vec<Cause> {
+fn missing_check_causes(history: &History, arrival: &PastStep, is_new_leader: bool) -> Vec<Cause> {
     let responding = history.last_step();
-    let evaluations = responding.evaluations();
-    let slice = Slice::new(&evaluations, wrong_line);
+    let slice = responding.slice(history.wrong_line);
     let mut causes = deferral_causes(history, arrival);
 
     if is_new_leader {
@@ -100,15 +89,13 @@ fn reason_and_topics<'s>(
         return ("is not the leader".to_owned(), topics.with_field(StateField::Role, PRIMARY));
     }
 
-    let Some(PastStep { step, at, .. }) = successor else {
+    let Some(PastStep { node, at, .. }) = successor else {
         let reason = format!("hasn't yet committed an entry from its own term ({term})");
         let topics = topics.with_field(StateField::Commit, PRIMARY);
         return (reason, topics.with_field(StateField::Term, SECONDARY));
     };
-    let reason = format!(
-        "is responding as the leader of term {term}, but {} took over at {at}",
-        step.node()
-    );
+    let reason =
+        format!("is responding as the leader of term {term}, but {node} took over at {at}");
     (reason, topics.with_name(PEERS, SECONDARY).with_numbers(PRIMARY).with_focus(Focus::Tally))
 }
 
@@ -122,10 +109,8 @@ fn accepted_late_response(history: &History) -> Option<Cause> {
     let accepting =
         steps_as_leader.find(|past| past.changes_memory() && receives_term_before(past, term))?;
 
-    let evaluations = accepting.evaluations();
-    let first_change = evaluations.iter().find(|evaluation| evaluation.changes_anything())?;
-    let guards = Slice::new(&evaluations, Some(first_change.line())).guards();
-    Some(accepting.dated_cause(guards.first()?))
+    let first_change = accepting.find_first(Evaluation::changes_anything)?;
+    Some(accepting.dated_cause(accepting.slice(first_change.line()).guards().first()?))
 }
 
 /// Whether `past` received a message that mentions a term before `term`. Programs name their own
@@ -145,9 +130,9 @@ fn deferral_causes(history: &History, arrival: &PastStep) -> Vec<Cause> {
     if arrival.index == history.last_step().index {
         return Vec::new();
     }
-    let evaluations = arrival.evaluations();
+
     let is_statement = |evaluation: &&Evaluation| evaluation.site.kind == SiteKind::Action;
-    let change = changed_collections(history.last_step(), arrival, &evaluations).find(is_statement);
+    let change = changed_collections(history.last_step(), arrival).find(is_statement);
     let topics = Topics::new(&arrival.step).with_field(StateField::Commit, PRIMARY);
     change.map_or_else(Vec::new, |change| arrival.causes_with_best_input(change, &topics))
 }

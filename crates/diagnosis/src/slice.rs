@@ -24,7 +24,9 @@ use kvorum_sim::program::{Evaluation, Site, SiteKind};
 use super::evaluation::EvaluationExt;
 use super::relevance::{Position, Topics};
 
-// The length of each kind of dependency.
+// The length of each kind of dependency. A line depends on the assignment to a variable that it
+// reads, the result of a call in it, the change to a field that it reads, the condition around it,
+// each further condition around that one, and the call of its function.
 const TO_VARIABLE: i32 = 9;
 const TO_RESULT: i32 = 6;
 const TO_FIELD: i32 = 15;

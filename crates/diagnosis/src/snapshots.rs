@@ -26,9 +26,7 @@ pub(super) fn explain_restored_snapshot(
     index: u64,
     is_suspect: impl Fn(&ProgramValue) -> bool,
 ) -> Option<Explanation> {
-    // A node has no memory before it starts. A snapshot from a leader reaches beyond the node's
-    // log.
-    let is_start = |past: &PastStep| past.step.memory.is_none();
+    // Unlike a node's own snapshot, one from a leader reaches beyond the node's log.
     let installs_snapshot = |past: &PastStep| {
         past.step.after.compacted() > past.step.before.log.len()
             && !past.receives(MessageKind::AppendEntries)
@@ -42,12 +40,11 @@ pub(super) fn explain_restored_snapshot(
 
     let how = if is_start(past) { "restarted with" } else { "installed" };
     let background =
-        format!("{} {how} a snapshot up to entry {last_index} at {}", past.node(), past.at);
+        format!("{} {how} a snapshot up to entry {last_index} at {}", past.node, past.at);
 
-    let evaluations = past.evaluations();
-    let mut changes = restoring_changes(history, past, &evaluations, is_suspect);
+    let mut changes = restoring_changes(history, past, is_suspect);
     if changes.is_empty() {
-        changes = changes_beside_commit(past, &evaluations);
+        changes = changes_beside_commit(past);
     }
     let restored: Vec<_> = changes.iter().flat_map(|change| &change.site.mutates).collect();
     let causes = changes.iter().take(MAX_RESTORE_CAUSES).map(|change| past.dated_cause(change));
@@ -58,15 +55,19 @@ pub(super) fn explain_restored_snapshot(
     Some(Explanation::new(background, causes.chain(origin)))
 }
 
+/// A node has no memory before it starts.
+fn is_start(past: &PastStep) -> bool {
+    past.step.memory.is_none()
+}
+
 /// Picks the evaluations of `past` that restored the state machine, with suspect collections first.
 fn restoring_changes<'e>(
     history: &History,
     past: &'e PastStep,
-    evaluations: &'e [Evaluation],
     is_suspect: impl Fn(&ProgramValue) -> bool,
 ) -> Vec<&'e Evaluation> {
     // Skip plain values, because a response may have a number with the same name as a collection.
-    let changes = changed_collections(history.last_step(), past, evaluations);
+    let changes = changed_collections(history.last_step(), past);
     let mut changes: Vec<_> = changes.filter(|change| change.value.is_none()).collect();
 
     // Prefer changes that copy a collection out of the saved data or the message.
@@ -85,20 +86,15 @@ fn restoring_changes<'e>(
         change.site.mutates.iter().filter_map(|name| find_collection(memory, name)).any(&is_suspect)
     };
     changes.sort_by_key(|change| !restores_suspect(change));
-
     changes
 }
 
 /// Shows where the state machine should have been restored: at the last change in the call that
 /// updates the commit index, and at that update.
-fn changes_beside_commit<'e>(
-    past: &PastStep,
-    evaluations: &'e [Evaluation],
-) -> Vec<&'e Evaluation> {
-    let commit_update = past
-        .name_of(StateField::Commit)
-        .and_then(|commit| evaluations.iter().find(|evaluation| evaluation.changes(&commit)));
-    let last_change = evaluations.iter().rfind(|evaluation| {
+fn changes_beside_commit(past: &PastStep) -> Vec<&Evaluation> {
+    let commit = past.name_of(StateField::Commit);
+    let commit_update = commit.and_then(|name| past.find_first(|update| update.changes(&name)));
+    let last_change = past.find_last(|evaluation| {
         evaluation.changes_anything()
             && commit_update.is_none_or(|update| evaluation.parent == update.parent)
     });
@@ -126,20 +122,19 @@ fn snapshot_creation(
 ) -> Option<Cause> {
     let snapshot_index = restoring.step.after.compacted();
     let creates_snapshot = |past: &&PastStep| {
-        let is_start = past.step.memory.is_none();
-        !is_start
+        !is_start(past)
             && past.step.before.compacted() < snapshot_index
             && past.step.after.compacted() == snapshot_index
     };
 
     // The snapshot came from the sender's memory, or else from the node's own disk.
-    let owner = history.sender_of(restoring).unwrap_or(restoring).node();
-    let mut owner_steps = history.back_from(restoring).skip(1).filter(|past| past.node() == owner);
+    let owner = history.sender_of(restoring).unwrap_or(restoring).node;
+    let mut owner_steps = history.back_from(restoring).skip(1).filter(|past| past.node == owner);
     let creation = owner_steps.find(creates_snapshot)?;
 
-    let evaluations = creation.evaluations();
     let builds_object = |evaluation: &Evaluation| !evaluation.site.keys.is_empty();
-    let copy = evaluations
+    let copy = creation
+        .evaluations()
         .iter()
         .filter(|evaluation| builds_object(evaluation) || evaluation.changes_anything())
         .filter(|evaluation| !evaluation.site.is_in_helper)
@@ -153,19 +148,17 @@ fn snapshot_creation(
 pub(super) fn changed_collections<'e>(
     later: &PastStep,
     past: &'e PastStep,
-    evaluations: &'e [Evaluation],
 ) -> impl Iterator<Item = &'e Evaluation> {
-    let later_evaluations = later.evaluations();
     let log_path = past.step.layout().name_of(StateField::Log);
     let is_shared_collection = move |name: &String| {
         // If the log is at `disk.log`, this rules out both `disk` and `log`.
         let holds_log = log_path.iter().flat_map(|path| path.split('.')).any(|part| part == name);
         let is_collection = find_collection(&past.memory, name).is_some();
-        let is_read_later = later_evaluations.iter().any(|evaluation| evaluation.reads_field(name));
+        let is_read_later = later.find_first(|evaluation| evaluation.reads_field(name)).is_some();
         !holds_log && is_collection && is_read_later
     };
 
-    evaluations.iter().filter(move |evaluation| {
+    past.evaluations().iter().filter(move |evaluation| {
         !evaluation.is_condition() && evaluation.site.mutates.iter().any(&is_shared_collection)
     })
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{MessageKind, NodeId, count};
-use kvorum_sim::cluster::{Cluster, Machine, ProgramStep, Status};
+use kvorum_sim::cluster::{Cluster, Machine, Status};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{EffectKind, Evaluation, Event};
 
@@ -18,7 +18,6 @@ use super::evaluation::EvaluationExt;
 use super::history::History;
 use super::past_step::PastStep;
 use super::relevance::{PEERS, PRIMARY, SECONDARY, Topics};
-use super::slice::Slice;
 use super::{Cause, Explanation, follower_progress};
 
 /// How many of the latest steps to examine, which is enough for several heartbeats or elections.
@@ -47,14 +46,14 @@ fn explain(history: &History) -> Option<Explanation> {
     let is_current_leader =
         |past: &&PastStep| past.step.after.is_leader() && past.step.after.current_term == term;
     let Some(leader) = recent(history).find(is_current_leader) else {
-        let causes = denied_vote(history).or_else(|| counted_vote(history));
+        let causes = denied_vote(history).or_else(|| insufficient_vote(history));
         let causes = causes.or_else(|| idle_timer(history))?;
         return Some(Explanation::new("no node wins an election".to_owned(), causes));
     };
 
     lagging_follower(history, leader)
         .or_else(|| uncommitted_entry(history, leader))
-        .or_else(|| waiting_request(history, leader))
+        .or_else(|| waiting_request(history, leader.node))
 }
 
 /// If a program failed during a flood of messages, explains the exchange that keeps repeating.
@@ -84,7 +83,7 @@ fn is_from(past: &PastStep, sender: NodeId) -> bool {
 }
 
 fn recent_steps_of(history: &History, node: NodeId) -> impl Iterator<Item = &PastStep> {
-    recent(history).filter(move |past| past.node() == node)
+    recent(history).filter(move |past| past.node == node)
 }
 
 fn message_size(past: &PastStep) -> usize {
@@ -94,7 +93,7 @@ fn message_size(past: &PastStep) -> usize {
 /// Explains a follower that hears from the leader but doesn't catch up, or that's sent a snapshot
 /// that it doesn't need.
 fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation> {
-    let leader_id = leader.node();
+    let leader_id = leader.node;
     let log = &leader.step.after.log;
     let matching_entries = |past: &PastStep| {
         past.step.after.log.iter().zip(log.iter()).take_while(|(own, other)| own == other).count()
@@ -109,7 +108,7 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
         .filter(|past| is_from(past, leader_id))
         .filter(|past| is_lagging(past) || past.receives(MessageKind::InstallSnapshot))
         .min_by_key(|past| Reverse(message_size(past)))?;
-    let peer = follower.node();
+    let peer = follower.node;
     let matched = matching_entries(follower);
 
     let background = if is_lagging(follower) {
@@ -138,12 +137,12 @@ fn exchange_causes(history: &History, leader: NodeId, follower: &PastStep) -> Ve
         responder.is_some_and(|responder| message_size(responder) == message_size(follower))
     };
     let receipt = recent_steps_of(history, leader)
-        .find(|past| is_from(past, follower.node()) && responds_to_same_request(past));
+        .find(|past| is_from(past, follower.node) && responds_to_same_request(past));
 
     // Blames the condition that made the sender build the message that `receiving` got.
     let decision_to_send = |receiving| {
         let (sender, line) = history.message_builder_line(receiving)?;
-        Some(sender.with_node_and_time(sender.decision_for(line)?))
+        sender.dated_decision_for(line)
     };
 
     let request = decision_to_send(follower);
@@ -155,13 +154,12 @@ fn exchange_causes(history: &History, leader: NodeId, follower: &PastStep) -> Ve
 /// Blames the last change that a handler made using the message's numbers or flags. If it made
 /// none, this blames the first condition that tested them.
 fn reaction_to_message(past: &PastStep) -> Option<Cause> {
-    let evaluations = past.evaluations();
     let topics = Topics::new(&past.step).with_numbers(PRIMARY).with_flags(PRIMARY);
     let uses_message = |evaluation: &&Evaluation| {
         let site = &evaluation.site;
         !site.is_in_helper && !topics.is_dispatch(site) && topics.weight(site) > 0
     };
-    let uses: Vec<&Evaluation> = evaluations.iter().filter(uses_message).collect();
+    let uses: Vec<&Evaluation> = past.evaluations().iter().filter(uses_message).collect();
 
     // Assume that the handler is the function that makes the first change.
     let reaction = match uses.iter().find(|evaluation| evaluation.changes_anything()) {
@@ -177,7 +175,7 @@ fn reaction_to_message(past: &PastStep) -> Option<Cause> {
 /// Explains a leader that receives responses but doesn't commit its entries, by blaming a
 /// comparison that was false and the values that went into it.
 fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation> {
-    let id = leader.node();
+    let id = leader.node;
     let committed = count(leader.step.after.commit_index);
 
     // Only the entries that the leader had when the recent steps began have had time to commit.
@@ -200,32 +198,28 @@ fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation
 
 /// Blames the false comparison that most likely kept `past` from committing, and then its inputs.
 fn commit_blocker_causes(past: &PastStep) -> Option<Vec<Cause>> {
-    let evaluations = past.evaluations();
     let commit = past.name_of(StateField::Commit)?;
-    let inputs =
-        |evaluation: &Evaluation| Slice::new(&evaluations, Some(evaluation.line())).calculation();
+    let inputs = |evaluation: &Evaluation| past.slice(evaluation.line()).calculation();
 
     // Prefer a comparison that guards the commit, and then the one with the most inputs.
-    let false_comparisons =
-        evaluations.iter().filter(|evaluation| evaluation.site.compares && evaluation.is_false());
-    let blocker = false_comparisons
+    let comparisons = past.evaluations().iter().filter(|evaluation| evaluation.site.compares);
+    let blocker = comparisons
+        .filter(|comparison| comparison.is_false())
         .max_by_key(|blocker| (blocker.site.controls.contains(&commit), inputs(blocker).len()))?;
 
-    let mut causes = vec![past.dated_cause(blocker)];
-    causes.extend(inputs(blocker).into_iter().map(|input| past.dated_cause(input)));
-    Some(causes)
+    let suspects = [blocker].into_iter().chain(inputs(blocker));
+    Some(suspects.map(|suspect| past.dated_cause(suspect)).collect())
 }
 
 /// Explains a stall that replication and committing don't account for, by blaming the latest
 /// request that the leader hasn't completed.
-fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> {
-    let id = leader.node();
-    let arrival = latest_open_request(history.steps_of(id))?;
+fn waiting_request(history: &History, leader: NodeId) -> Option<Explanation> {
+    let arrival = latest_open_request(history.steps_of(leader))?;
     let background =
-        format!("leader {id} received a request at {} but hasn't completed it", arrival.at);
+        format!("leader {leader} received a request at {} but hasn't completed it", arrival.at);
 
     // The first message after the request shows what the response is waiting for.
-    let later_steps = history.steps_of(id).take_while(|past| past.index > arrival.index);
+    let later_steps = history.steps_of(leader).take_while(|past| past.index > arrival.index);
     let first_message = later_steps.filter(|past| past.received_message().is_some()).last();
     let wait_causes = first_message.map_or_else(Vec::new, |past| {
         let topics = Topics::new(&past.step)
@@ -235,11 +229,7 @@ fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> 
     });
 
     // The last top-level condition decided how the request would be handled.
-    let evaluations = arrival.evaluations();
-    let is_top_level_condition =
-        |evaluation: &&Evaluation| evaluation.is_condition() && evaluation.parent.is_none();
-    let choice =
-        evaluations.iter().rfind(is_top_level_condition).map(|choice| arrival.dated_cause(choice));
+    let choice = arrival.find_last(is_top_level_condition).map(|last| arrival.dated_cause(last));
     Some(Explanation::new(background, choice.into_iter().chain(wait_causes)))
 }
 
@@ -282,7 +272,7 @@ fn denied_vote(history: &History) -> Option<Vec<Cause>> {
 
 /// Explains why the latest granted vote didn't win the election. Blames the last condition that the
 /// candidate checked, the line that started its tally, and the lines that computed the majority.
-fn counted_vote(history: &History) -> Option<Vec<Cause>> {
+fn insufficient_vote(history: &History) -> Option<Vec<Cause>> {
     let is_granted = |past: &&PastStep| {
         let Some((MessageKind::RequestVoteResponse, _, message)) = past.step.received() else {
             return false;
@@ -294,11 +284,10 @@ fn counted_vote(history: &History) -> Option<Vec<Cause>> {
     let evaluations = past.evaluations();
     let outside_helpers = || evaluations.iter().filter(|evaluation| !evaluation.site.is_in_helper);
     let decision = outside_helpers().rfind(|evaluation| evaluation.is_condition())?;
-
     let mut causes = vec![past.dated_cause(decision)];
 
     // Assume that the tally is the first thing that a vote changes.
-    let mut earlier = history.node_steps_back_from(past.node(), past);
+    let mut earlier = history.node_steps_back_from(past.node, past);
     if let Some(tally) = outside_helpers().find_map(|evaluation| evaluation.site.mutates.first())
         && let Some(election) = earlier.find(|earlier| earlier.starts_election())
     {
@@ -313,16 +302,16 @@ fn counted_vote(history: &History) -> Option<Vec<Cause>> {
 /// Blames the top-level conditions, last first, of the latest timer that sent no Raft message and
 /// so started no election.
 fn idle_timer(history: &History) -> Option<Vec<Cause>> {
-    let is_idle = |past: &&PastStep| {
-        let ProgramStep { event, after, .. } = &past.step;
-        matches!(event, Event::Timer { .. })
-            && after.role.is_some()
-            && past.step.sent().next().is_none()
+    let is_idle = |PastStep { step, .. }: &&PastStep| {
+        let is_timer = matches!(step.event, Event::Timer { .. });
+        is_timer && step.after.role.is_some() && step.sent().next().is_none()
     };
     let past = recent(history).find(is_idle)?;
 
-    let evaluations = past.evaluations();
-    let top_level = evaluations.iter().rev().filter(|evaluation| evaluation.parent.is_none());
-    let conditions = top_level.filter(|evaluation| evaluation.is_condition());
+    let conditions = past.evaluations().iter().rev().filter(|found| is_top_level_condition(found));
     Some(conditions.map(|condition| past.dated_cause(condition)).collect())
+}
+
+fn is_top_level_condition(evaluation: &Evaluation) -> bool {
+    evaluation.is_condition() && evaluation.parent.is_none()
 }

@@ -55,11 +55,9 @@ fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
         return None;
     }
 
-    let background = format!(
-        "{} marked entry {index} as committed at {}, before any leader did",
-        past.node(),
-        past.at
-    );
+    let PastStep { node, at, .. } = past;
+    let background =
+        format!("{node} marked entry {index} as committed at {at}, before any leader did");
     let cause = past.last_change_of(&past.name_of(StateField::Commit)?);
     Some(Explanation::new(background, cause))
 }
@@ -82,10 +80,10 @@ fn misled_voter(history: &History, leader: NodeId, index: Index) -> Option<Expla
     };
     let past = history.newest_first().find(|past| casts_vote(past) && has_missing_entry(past))?;
 
-    let voter = past.node();
+    let PastStep { node: voter, at, .. } = past;
     let background = format!(
-        "{voter} voted for {leader} at {}, although {voter} has entry {index} and {leader} doesn't",
-        past.at
+        "{voter} voted for {leader} at {at}, although {voter} has entry {index} and {leader} \
+         doesn't"
     );
     let request = history.message_builder_cause(past);
     let reasons = past.dated_causes(None, &Topics::new(&past.step).with_numbers(PRIMARY));
@@ -101,10 +99,9 @@ fn premature_response(history: &History, index: Index) -> Option<Explanation> {
         uncommitted.find_map(|past| Some((past, line_responding_to_entry(past, offset)?)))?;
 
     let background =
-        format!("{} responded at {}, when entry {index} was not committed", past.node(), past.at);
+        format!("{} responded at {}, when entry {index} was not committed", past.node, past.at);
     let line = past.output_origin(line).map_or(line, |origin| origin.line);
-    let cause = past.decision_for(line).map(|cause| past.with_node_and_time(cause));
-    Some(Explanation::new(background, cause))
+    Some(Explanation::new(background, past.dated_decision_for(line)))
 }
 
 /// The line on which `past` responded to the request in the log entry at `offset`, if it did.
@@ -125,7 +122,7 @@ fn last_save(history: &History) -> Option<Explanation> {
     let (past, line) = history.last_node_steps().skip(1).find_map(|past| {
         Some((past, past.step.effects.iter().find(|effect| effect.kind == save)?.line))
     })?;
-    let background = format!("{} restarts with the data that it saved at {}", past.node(), past.at);
+    let background = format!("{} restarts with the data that it saved at {}", past.node, past.at);
     let cause = past.statement_for(line)?.described_as("this saved the data");
     Some(Explanation::new(background, [past.with_node_and_time(cause)]))
 }

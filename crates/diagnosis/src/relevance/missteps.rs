@@ -1,4 +1,7 @@
 //! Chooses the topics for each kind of mistake that the checker reports.
+//!
+//! For example, a second vote is mostly about `votedFor` and partly about the terms. `votedFor` is
+//! also its *wrong field*, so the search starts from the lines that change it, too.
 
 use kvorum_sim::check::{Evidence, MiscountedVote, Misstep};
 use kvorum_sim::cluster::ProgramStep;

@@ -52,8 +52,8 @@ pub(super) struct Topics<'s> {
     names: Vec<(String, i32)>,
     /// The fields that identify the kind of the step's message, such as `type`.
     tags: Vec<String>,
-    /// String literals that weigh as much as a primary name.
-    texts: Vec<&'static str>,
+    /// The kind of write that was mishandled, which is one of [`COMMANDS`].
+    command: Option<&'static str>,
     /// The state field that the step changed wrongly, or failed to change or save.
     wrong_field: Option<String>,
     focus: Option<Focus>,
@@ -105,6 +105,12 @@ pub(super) fn name_of(step: &ProgramStep, field: StateField) -> Option<String> {
     step.layout().name_of(field).map(|name| last_segment(&name))
 }
 
+/// Unlike [`ProgramStep::received`], this includes messages that the layout doesn't recognize.
+pub(super) fn received_message(step: &ProgramStep) -> Option<&ProgramValue> {
+    let Event::Receive { message, .. } = &step.event else { return None };
+    Some(message)
+}
+
 fn mentions_command(site: &Site) -> bool {
     site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()))
 }
@@ -125,7 +131,7 @@ impl<'s> Topics<'s> {
     pub(super) fn new(step: &'s ProgramStep) -> Self {
         let tags = step.received().map(|(.., message)| step.layout().messages.tags(message));
         let tags = tags.iter().flatten().map(|name| last_segment(name)).collect();
-        Self { step, tags, names: Vec::new(), texts: Vec::new(), wrong_field: None, focus: None }
+        Self { step, tags, names: Vec::new(), command: None, wrong_field: None, focus: None }
     }
 
     /// Adds a name to look for. If the name was already added, it keeps its first weight.
@@ -140,9 +146,8 @@ impl<'s> Topics<'s> {
         Self { focus: Some(focus), ..self }
     }
 
-    pub(super) fn with_text(mut self, text: &'static str) -> Self {
-        self.texts.push(text);
-        self
+    pub(super) fn with_command(self, command: &'static str) -> Self {
+        Self { command: Some(command), ..self }
     }
 
     fn with_names(self, names: impl IntoIterator<Item = String>, weight: i32) -> Self {
@@ -167,14 +172,14 @@ impl<'s> Topics<'s> {
 
     /// Adds the fields that hold the node's term and the message's term.
     fn with_terms(self, weight: i32) -> Self {
-        let name = self.term_of_message();
+        let name = self.name_in_message(MessageField::Term);
         self.with_field(StateField::Term, weight).with_names(name, weight)
     }
 
     /// Adds the message's numeric fields, such as indexes, except for its own term and its tags.
     pub(super) fn with_numbers(self, weight: i32) -> Self {
         let mut names = self.names_in_message(|value| matches!(value, ProgramValue::Number(_)));
-        let term = self.term_of_message().unwrap_or_else(|| "term".to_owned());
+        let term = self.name_in_message(MessageField::Term).unwrap_or_else(|| "term".to_owned());
         names.retain(|name| *name != term && !self.tags.contains(name));
         self.with_names(names, weight)
     }
@@ -194,10 +199,6 @@ impl<'s> Topics<'s> {
             .with_wrong_field(StateField::Log)
     }
 
-    fn term_of_message(&self) -> Option<String> {
-        self.name_in_message(MessageField::Term)
-    }
-
     fn name_in_message(&self, field: MessageField) -> Option<String> {
         let (.., message) = self.step.received()?;
         self.step.layout().messages.name_of(message, field).map(|name| last_segment(&name))
@@ -206,11 +207,7 @@ impl<'s> Topics<'s> {
     /// The fields of the received message, including those one level down. There are none if the
     /// step handled another kind of event.
     fn message_fields(&self) -> impl Iterator<Item = (&'s str, &'s ProgramValue)> {
-        let message = match &self.step.event {
-            Event::Receive { message, .. } => Some(message),
-            _ => None,
-        };
-        message.into_iter().flat_map(ProgramValue::nested_fields)
+        received_message(self.step).into_iter().flat_map(ProgramValue::nested_fields)
     }
 
     fn names_in_message(&self, predicate: fn(&ProgramValue) -> bool) -> Vec<String> {
@@ -222,22 +219,18 @@ impl<'s> Topics<'s> {
 
     /// Adds up the weights of the names and string literals that a site mentions, up to a cap.
     pub(super) fn weight(&self, site: &Site) -> i32 {
-        let mut total = 0;
-        for (name, weight) in &self.names {
-            if [&site.variables, &site.fields, &site.keys].iter().any(|names| names.contains(name))
-            {
-                total += *weight;
-            }
-        }
-        for text in &self.texts {
-            if site.texts.iter().any(|literal| literal == text) {
-                total += PRIMARY;
-            }
-        }
+        let mentions = |name: &String| {
+            site.variables.contains(name) || site.fields.contains(name) || site.keys.contains(name)
+        };
+        let mentioned = self.names.iter().filter(|(name, _)| mentions(name));
+        let mut total: i32 = mentioned.map(|(_, weight)| weight).sum();
 
-        // When we're looking for one command, code that tests for any command counts a little.
-        if mentions_command(site) && !self.texts.is_empty() {
-            total += SECONDARY;
+        // When we're looking for one command, code that tests for any other still counts a little.
+        if let Some(command) = self.command
+            && mentions_command(site)
+        {
+            let is_same_command = site.texts.iter().any(|text| text == command);
+            total += if is_same_command { PRIMARY + SECONDARY } else { SECONDARY };
         }
         total.min(MAX_WEIGHT)
     }
@@ -347,8 +340,9 @@ impl<'s> Topics<'s> {
     }
 
     fn is_term(&self, name: &str) -> bool {
-        let known_names = [name_of(self.step, StateField::Term), self.term_of_message()];
-        name == "term" || known_names.iter().flatten().any(|term| term == name)
+        name == "term"
+            || name_of(self.step, StateField::Term).is_some_and(|term| term == name)
+            || self.name_in_message(MessageField::Term).is_some_and(|term| term == name)
     }
 
     fn is_role(&self, name: &str) -> bool {
@@ -400,7 +394,6 @@ impl<'s> Topics<'s> {
             }
             SiteKind::Return => false,
         };
-
         if !can_dispatch {
             return false;
         }
