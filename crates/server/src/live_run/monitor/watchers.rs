@@ -85,19 +85,32 @@ impl Watchers {
         }
 
         match changes.between(previous.revision(), self.shown.revision()) {
-            Some(keys) if is_same_timeline => keys.for_each(|key| self.on_change(key, &previous)),
+            Some(changed_keys) if is_same_timeline => {
+                for key in changed_keys {
+                    self.wake_watchers_of_key(key, &previous);
+                    self.wake_watchers_of_prefixes(key);
+                }
+            }
             _ => self.check_every_target(&previous, is_same_timeline),
         }
     }
 
-    fn on_change(&mut self, key: &Key, previous: &Store) {
+    fn wake_watchers_of_key(&mut self, key: &Key, previous: &Store) {
+        // Most keys have no watchers, so skip the two lookups in the stores.
+        if !self.by_key.contains_key(key) {
+            return;
+        }
+
         // A key that was created and deleted again still has the revision that its watchers know.
-        if self.by_key.contains_key(key)
-            && state_of(key, previous) != state_of(key, &self.shown)
-            && let Some(group) = self.by_key.remove(key)
-        {
+        let has_news = state_of(key, previous) != state_of(key, &self.shown);
+        if has_news && let Some(group) = self.by_key.remove(key) {
             self.wake(group);
         }
+    }
+
+    /// A change to `jobs/1` is news for the watchers of both `jobs/` and `j`. Each round removes
+    /// the longest watched prefix, so that the next round finds a shorter one.
+    fn wake_watchers_of_prefixes(&mut self, key: &Key) {
         while let Some(prefix) = self.longest_watched_prefix(key.as_str())
             && let Some(group) = self.by_prefix.remove(&prefix)
         {
