@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 
 use kvorum_determinism::text::counts::{counted, noun};
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
-use kvorum_solver::model::{Reign, Square, Term, can_win, format_log, majority, voters};
+use kvorum_solver::model::{Reign, Square, Term, can_win, format_log, majority, squares, voters};
 use kvorum_solver::{Contradiction, Goal, Naming, NoHistory, default_node_name};
 
 use crate::Board;
@@ -201,17 +201,10 @@ impl Explanation {
         let logs = self.board.logs();
         let contenders = safety::contenders(logs);
 
-        let mut entries = Vec::new();
-        for (node, log) in logs.iter().enumerate() {
-            for index in 0..log.len() {
-                let square = Square { node, index };
-                let is_first_copy = self.holders(square)[0] == node;
-                if is_first_copy {
-                    entries.extend(self.unsafe_entry(square, &contenders));
-                }
-            }
-        }
-
+        let is_first_copy = |square: &Square| self.holders(*square)[0] == square.node;
+        let first_copies = squares(logs).map(|(square, _)| square).filter(is_first_copy);
+        let mut entries: Vec<UnsafeEntry> =
+            first_copies.filter_map(|square| self.unsafe_entry(square, &contenders)).collect();
         entries
             .sort_by_key(|entry| (Reverse(self.holders(entry.square).len()), entry.square.index));
         entries

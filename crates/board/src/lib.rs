@@ -22,7 +22,7 @@ pub use explanation::{Ballot, Explanation, Fate, UnsafeEntry};
 use kvorum_solver::model::format_log;
 pub use kvorum_solver::model::{Log, Square};
 use kvorum_solver::{Goal, format_rows};
-pub use kvorum_solver::{MAX_ENTRIES, MAX_NODES, Mistake, Naming, Row, migrate, plain_character};
+pub use kvorum_solver::{MAX_ENTRIES, MAX_NODES, Mistake, Naming, Row, migrate};
 pub use story::{Ending, Story, WALKTHROUGH_ID};
 
 /// The title of each step of a board.

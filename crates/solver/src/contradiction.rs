@@ -5,7 +5,8 @@ use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
 use crate::Naming;
 use crate::model::{
-    Log, Square, Term, branch_ends, common_length, entries_through_term, format_log, majority, rank,
+    Log, Square, Term, branch_ends, common_length, entries_through_term, format_log, majority,
+    rank, squares,
 };
 
 /// Why Raft could never produce the logs on a board.
@@ -14,15 +15,6 @@ pub struct Contradiction {
     /// The entries that contradict each other.
     pub squares: Vec<Square>,
     pub reason: String,
-}
-
-/// Every entry's square and term, row by row.
-fn squares(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
-    let of_node = |(node, log): (usize, &Log)| {
-        let entries = log.iter().enumerate();
-        entries.map(|(index, term)| (Square { node, index }, *term)).collect::<Vec<_>>()
-    };
-    logs.iter().enumerate().flat_map(of_node)
 }
 
 /// The first entry of each term in each log.

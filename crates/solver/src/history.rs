@@ -1,5 +1,8 @@
 //! Decides whether Raft could have produced a board, by searching for elections that lead to it.
 //!
+//! Take `1 / 1 / 2`. n3 won term 2 with an empty log, so one of the others was still empty then.
+//! That node must have received its entry later, from a leader of term 3 that wrote nothing.
+//!
 //! # Why the search is correct
 //!
 //! Only an election can fail, and only because too many nodes have a newer log than the candidate
@@ -105,7 +108,7 @@ fn nodes_in(nodes: NodeSet) -> impl Iterator<Item = usize> {
 }
 
 fn nodes_where(logs: &[Log], predicate: impl Fn(&Log) -> bool) -> NodeSet {
-    logs.iter().enumerate().map(|(node, log)| NodeSet::from(predicate(log)) << node).sum()
+    (0..logs.len()).filter(|node| predicate(&logs[*node])).map(|node| 1 << node).sum()
 }
 
 fn last_term(logs: &[Log]) -> Term {
@@ -285,26 +288,30 @@ fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
         plans.push(Plan { term, leader, lengths });
     }
 
-    deliver_early(logs, &mut plans);
+    // The search delivers entries as late as possible, which makes for an unnatural story. In
+    // `1 2 / 1 2 / 1`, nobody but n1 would have an entry until term 2.
+    for step in 0..plans.len() {
+        for node in 0..logs.len() {
+            deliver_early(logs, &mut plans, step, node);
+        }
+    }
     replay(logs, &plans).expect("the search has checked each election")
 }
 
-/// Delivers each entry as early as the elections allow. The search delivers entries as late as
-/// possible, which makes for an unnatural story.
-fn deliver_early(logs: &[Log], plans: &mut [Plan]) {
-    for step in 0..plans.len() {
-        let leader_log = entries_through_term(&logs[plans[step].leader], plans[step].term);
-        for (node, log) in logs.iter().enumerate() {
-            // Keep the longest prefix with which every leader still wins.
-            let needed = plans[step].lengths[node];
-            for length in (needed..=common_length(leader_log, log)).rev() {
-                plans[step].lengths[node] = length;
-                if length == needed || replay(logs, plans).is_some() {
-                    break;
-                }
-            }
+/// Gives `node` as much of its final log in `plans[step]` as the later elections allow. Too much
+/// would make it deny a vote that a later leader needs.
+fn deliver_early(logs: &[Log], plans: &mut [Plan], step: usize, node: usize) {
+    let Plan { term, leader, .. } = plans[step];
+    let available = common_length(entries_through_term(&logs[leader], term), &logs[node]);
+    let required = plans[step].lengths[node];
+
+    for length in (required + 1..=available).rev() {
+        plans[step].lengths[node] = length;
+        if replay(logs, plans).is_some() {
+            return;
         }
     }
+    plans[step].lengths[node] = required;
 }
 
 /// Carries out the plans, starting from empty logs. Returns `None` if a leader can't win.

@@ -37,5 +37,6 @@ pub const MAX_TERM: model::Term = 20;
 pub fn script_for_logs(text: &str) -> Result<String, String> {
     let goal = Goal::parse(&migrate(text)).map_err(|mistake| mistake.sentence)?;
     let history = goal.find_history().map_err(|failure| goal.explain_failure(&failure))?;
-    Ok(goal.script(&history).into_text())
+    let script = goal.script(&history);
+    Ok(script.steps.iter().fold(script.cluster_command, |text, step| text + &step.commands))
 }

@@ -1,12 +1,12 @@
 //! Repairs logs from version 0.3, which allowed duplicate and missing names.
 
-use crate::reader::{self, MAX_WORD_CHARS, UnclearNames};
+use crate::reader::{MAX_WORD_CHARS, read_with_unclear_names};
 use crate::{Goal, Row, default_node_name, format_rows};
 
 /// Gives each row of an old link or script a unique name, if names are the text's only problem.
 pub fn migrate(text: &str) -> String {
     if Goal::parse(text).is_err()
-        && let Ok(mut table) = reader::read(text, UnclearNames::Accept)
+        && let Ok(mut table) = read_with_unclear_names(text)
         && Goal::from_rows(&table.rows, table.first_index).is_ok()
     {
         make_names_unique(&mut table.rows);

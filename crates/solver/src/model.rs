@@ -37,6 +37,13 @@ pub fn format_log(log: &[Term]) -> String {
     }
 }
 
+/// Every entry's square and term, row by row.
+pub fn squares(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
+    logs.iter().enumerate().flat_map(|(node, log)| {
+        log.iter().enumerate().map(move |(index, term)| (Square { node, index }, *term))
+    })
+}
+
 pub fn rank(log: &[Term]) -> Rank {
     (log.last().copied().unwrap_or(0), log.len())
 }

@@ -60,10 +60,6 @@ impl Script {
         writer.finish(down);
         Self { cluster_command: format!("cluster {nodes} seed 1\n"), steps: writer.steps }
     }
-
-    pub(crate) fn into_text(self) -> String {
-        self.steps.iter().fold(self.cluster_command, |text, step| text + &step.commands)
-    }
 }
 
 struct Writer<'n> {
@@ -95,19 +91,11 @@ impl Writer<'_> {
 
     /// Writes the step for one leader's term, after using up any terms that had no leader.
     fn write_reign(&mut self, reign: &Reign) {
-        let is_new_term = reign.term > self.now.term;
-        if self.now.logs.len() == 1 && reign.term > self.now.term + 1 {
-            // A single node wins every election that it starts, so it must lead those terms too.
-            self.write_reign(&Reign {
-                term: reign.term - 1,
-                leader: 0,
-                logs: self.now.logs.clone(),
-            });
-        }
         if reign.term > self.now.term + 1 {
-            self.fail_elections(reign);
+            self.use_up_terms(reign.leader, reign.term - 1);
         }
 
+        let is_new_term = reign.term > self.now.term;
         self.begin_step(StepKind::Reign(reign.clone()));
         if is_new_term {
             self.elect(reign);
@@ -125,18 +113,24 @@ impl Writer<'_> {
         }
     }
 
-    /// Uses up the terms before `reign` by having its leader time out while it's isolated.
-    fn fail_elections(&mut self, reign: &Reign) {
-        let count = reign.term - self.now.term - 1;
-        let last_term = reign.term - 1;
-        self.begin_step(StepKind::FailedElections { candidate: reign.leader, last_term });
+    /// Uses up the terms through `last_term` by having `candidate` time out while it's isolated.
+    fn use_up_terms(&mut self, candidate: usize, last_term: Term) {
+        if self.now.logs.len() == 1 {
+            // A single node wins every election that it starts, so it must lead those terms too.
+            let logs = self.now.logs.clone();
+            return self.write_reign(&Reign { term: last_term, leader: candidate, logs });
+        }
 
-        self.restart_if_leader(reign.leader);
-        // The previous leader stays cut off too, so that it can't replicate its entries.
-        let old =
-            self.now.leader.map(|old| format!(" | {}", default_node_name(old))).unwrap_or_default();
-        let candidate = default_node_name(reign.leader);
-        self.line(format_args!("partition {candidate}{old}"));
+        self.begin_step(StepKind::FailedElections { candidate, last_term });
+        self.restart_if_leader(candidate);
+
+        let candidate = default_node_name(candidate);
+        match self.now.leader.map(default_node_name) {
+            // The previous leader stays cut off too, so that it can't replicate its entries.
+            Some(old_leader) => self.line(format_args!("partition {candidate} | {old_leader}")),
+            None => self.line(format_args!("partition {candidate}")),
+        }
+        let count = last_term - self.now.term;
         self.line(format_args!("repeat {count} {{ timeout {candidate}; wait 20ms }}"));
         self.now.term = last_term;
     }
@@ -160,11 +154,8 @@ impl Writer<'_> {
     }
 
     fn wait_for(&mut self, node: usize, log: &[Term]) {
-        self.line(format_args!(
-            "wait until log {} on {}",
-            format_log(log),
-            default_node_name(node)
-        ));
+        let name = default_node_name(node);
+        self.line(format_args!("wait until log {} on {name}", format_log(log)));
     }
 
     /// Updates the followers that should receive only part of the leader's existing log. Sending
@@ -207,32 +198,46 @@ impl Writer<'_> {
                 let via = default_node_name(leader);
                 self.line(format_args!("set e{index} t{} via {via} once &", reign.term));
             }
-            self.wait_for_copies(leader, receivers, &final_log[..length], is_new_term);
+
+            self.wait_for_round(reign, &final_log[..length], is_new_term);
         }
     }
 
-    /// Waits until the leader and the `followers` have stored and acknowledged `log`.
-    fn wait_for_copies(
-        &mut self,
-        leader: usize,
-        mut followers: Vec<usize>,
-        log: &[Term],
-        is_new_term: bool,
-    ) {
-        followers.retain(|node| !self.now.logs[*node].starts_with(log));
-        if followers.is_empty() {
-            self.wait_for(leader, log);
+    /// Waits until the leader and every connected follower have `log`.
+    fn wait_for_round(&mut self, reign: &Reign, log: &[Term], is_new_term: bool) {
+        let mut lagging = self.now.receivers(reign);
+        lagging.retain(|node| !self.now.logs[*node].starts_with(log));
+        for node in self.nodes_to_wait_for(reign.leader, &lagging, is_new_term) {
+            self.wait_for(node, log);
         }
-        for (position, node) in followers.iter().copied().enumerate() {
-            // In a new term, followers with equal logs stay in step, so wait only for the last.
-            let has_same_log = |other: &usize| self.now.logs[*other] == self.now.logs[node];
-            if !is_new_term || !followers[position + 1..].iter().any(has_same_log) {
-                self.wait_for(node, log);
-            }
+        // Leave time for the disks and the acknowledgments.
+        self.line("wait 30ms");
+
+        for node in lagging.into_iter().chain([reign.leader]) {
             self.now.logs[node] = log.to_vec();
         }
-        self.now.logs[leader] = log.to_vec();
-        self.line("wait 30ms");
+    }
+
+    /// The nodes whose logs show that a round has reached all of the `followers`.
+    fn nodes_to_wait_for(
+        &self,
+        leader: usize,
+        followers: &[usize],
+        is_new_term: bool,
+    ) -> Vec<usize> {
+        if followers.is_empty() {
+            return vec![leader];
+        }
+        if !is_new_term {
+            return followers.to_vec();
+        }
+
+        // A new leader treats followers with equal logs alike, so the last one stands for them all.
+        let logs = &self.now.logs;
+        let is_last_with_its_log = |node: &usize| {
+            !followers.iter().any(|other| other > node && logs[*other] == logs[*node])
+        };
+        followers.iter().copied().filter(is_last_with_its_log).collect()
     }
 
     /// Writes the last step, which lets the clients time out, returns the cluster to normal, kills

@@ -2,8 +2,8 @@
 
 use std::num::IntErrorKind;
 
-use kvorum_board::plain_character;
 use kvorum_practice::{Feedback, Input, Response};
+use kvorum_solver::plain_character;
 use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::model::features::practice::state::PracticeEvent;

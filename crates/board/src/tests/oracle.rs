@@ -74,6 +74,11 @@ fn compact(mut state: State, last_term: u8) -> State {
     state
 }
 
+/// Every state after one more term that's later than `last_term`.
+fn later_states(state: &State, last_term: u8, max_entries: usize) -> impl Iterator<Item = State> {
+    successors(state, u8::MAX, max_entries).into_iter().map(move |next| compact(next, last_term))
+}
+
 /// Every state after any number of terms that are later than `last_term`.
 fn reachable_states(
     mut known: BTreeSet<State>,
@@ -82,8 +87,7 @@ fn reachable_states(
 ) -> BTreeSet<State> {
     let mut open: Vec<State> = known.iter().cloned().collect();
     while let Some(state) = open.pop() {
-        let next =
-            successors(&state, u8::MAX, max_entries).into_iter().map(|it| compact(it, last_term));
+        let next = later_states(&state, last_term, max_entries);
         open.extend(next.filter(|next| known.insert(next.clone())));
     }
     known
@@ -124,13 +128,8 @@ fn can_lose(state: &State, entries: &[u8], last_term: u8, max_entries: usize) ->
             return true;
         }
 
-        let mut unseen = Vec::new();
-        for successor in successors(&state, u8::MAX, max_entries) {
-            let successor = compact(successor, last_term);
-            if seen.insert(successor.clone()) {
-                unseen.push(successor);
-            }
-        }
+        let next = later_states(&state, last_term, max_entries);
+        let mut unseen: Vec<State> = next.filter(|next| seen.insert(next.clone())).collect();
 
         // Put the state with the fewest copies on top, because it's the closest to a loss.
         unseen.sort_by_key(|successor| std::cmp::Reverse(copies(successor)));
@@ -149,13 +148,9 @@ fn can_commit(state: &State, entries: &[u8], last_term: u8, max_entries: usize) 
             return true;
         }
 
-        for next in successors(&state, u8::MAX, max_entries) {
-            let next = compact(next, last_term);
-            let has_copy = next.iter().any(|log| log.starts_with(entries));
-            if has_copy && known.insert(next.clone()) {
-                open.push_back(next);
-            }
-        }
+        let has_copy = |next: &State| next.iter().any(|log| log.starts_with(entries));
+        let next = later_states(&state, last_term, max_entries);
+        open.extend(next.filter(|next| has_copy(next) && known.insert(next.clone())));
     }
     false
 }
@@ -208,7 +203,7 @@ fn compare_with_brute_force(nodes: usize, terms: u8, max_entries: usize) -> Boar
         if reached.contains(state) {
             assert_witnesses_are_valid(&explanation);
             assert_fates_match_brute_force(&explanation, terms, max_entries);
-            assert_safety_matches_brute_force(&explanation, state, terms, max_entries);
+            assert_safety_matches_brute_force(&explanation, terms, max_entries);
         }
     }
 
@@ -216,12 +211,8 @@ fn compare_with_brute_force(nodes: usize, terms: u8, max_entries: usize) -> Boar
     BoardCounts { all: states.len(), possible }
 }
 
-fn assert_safety_matches_brute_force(
-    explanation: &Explanation,
-    state: &State,
-    terms: u8,
-    max_entries: usize,
-) {
+fn assert_safety_matches_brute_force(explanation: &Explanation, terms: u8, max_entries: usize) {
+    let state = &explanation.board.goal.logs;
     for (node, log) in state.iter().enumerate() {
         let is_already_checked = state[..node].contains(log);
         if is_already_checked {

@@ -142,28 +142,10 @@ fn random_text_either_fails_to_parse_or_round_trips() {
 
 #[test]
 fn random_markup_either_fails_to_parse_or_round_trips() {
-    let fragments = [
-        "1",
-        "0",
-        " ",
-        "\n",
-        "/",
-        "&",
-        "\\",
-        "\\textbf",
-        "\\begin",
-        "\\multirow",
-        "_",
-        "{",
-        "}",
-        "[",
-        "]",
-        "–",
-        "-",
-        "S1",
-        "é",
-        "10:15:02",
-    ];
+    let values = ["1", "0", "–", "-", "S1", "é", "10:15:02"];
+    let punctuation = [" ", "\n", "/", "&", "_", "{", "}", "[", "]"];
+    let commands = ["\\", "\\textbf", "\\begin", "\\multirow"];
+    let fragments = [&values[..], &punctuation, &commands].concat();
     let mut rng = Rng::new(4, 0);
 
     for _ in 0..5_000 {

@@ -4,6 +4,7 @@
 //! or the entry at index 2 from term 3. We try each notation, and accept the logs if all the
 //! notations that fit give the same result.
 
+use super::row::Cells;
 use super::vocabulary::{counts_from, is_number};
 
 const UNCLEAR: &str = "It's unclear which number is the term in entries such as `2.1`. Enter only \
@@ -13,40 +14,28 @@ const UNCLEAR: &str = "It's unclear which number is the term in entries such as 
 pub(super) struct Reading {
     pub(super) first_index: usize,
     /// The terms in each log.
-    pub(super) logs: Vec<Vec<String>>,
+    pub(super) logs: Vec<Cells>,
 }
 
 /// Returns `None` unless every entry has a dot. `first_index` comes from a row of indexes, if the
 /// text has one.
 pub(super) fn read(
-    logs: &[Vec<String>],
+    logs: &[Cells],
     first_index: Option<usize>,
-) -> Option<Result<Reading, &'static str>> {
+) -> Result<Option<Reading>, &'static str> {
     if logs.iter().all(Vec::is_empty) {
-        return None;
+        return Ok(None);
     }
-
-    let mut left_halves = Vec::new();
-    let mut right_halves = Vec::new();
-    for log in logs {
-        let halves: Option<(Vec<_>, Vec<_>)> = log.iter().map(|entry| split(entry)).collect();
-        let (before_dots, after_dots) = halves?;
-        left_halves.push(before_dots);
-        right_halves.push(after_dots);
-    }
+    let Some((left, right)) = split_entries(logs) else { return Ok(None) };
 
     // `2.3` may be the third entry of term 2.
     let mut readings = Vec::new();
-    if left_halves
-        .iter()
-        .zip(&right_halves)
-        .all(|(terms, numbers)| counts_within_terms(terms, numbers))
-    {
-        readings.push(Reading { first_index: first_index.unwrap_or(1), logs: left_halves.clone() });
+    if left.iter().zip(&right).all(|(terms, numbers)| counts_within_terms(terms, numbers)) {
+        readings.push(Reading { first_index: first_index.unwrap_or(1), logs: left.clone() });
     }
 
     // Or one half may be the term, if the other half counts up like an index.
-    for (terms, indexes) in [(&left_halves, &right_halves), (&right_halves, &left_halves)] {
+    for (terms, indexes) in [(&left, &right), (&right, &left)] {
         if let Some(start) = common_first_index(indexes)
             && first_index.is_none_or(|stated| stated == start)
         {
@@ -55,18 +44,16 @@ pub(super) fn read(
     }
 
     readings.dedup();
-    if readings.len() > 1 {
-        return Some(Err(UNCLEAR));
-    }
-    Some(readings.pop().ok_or(UNCLEAR))
+    if readings.len() == 1 { Ok(readings.pop()) } else { Err(UNCLEAR) }
 }
 
-fn split(entry: &str) -> Option<(String, String)> {
-    let (left, right) = entry.split_once('.')?;
-    if !is_number(left) || !is_number(right) {
-        return None;
-    }
-    Some((left.to_string(), right.to_string()))
+/// Returns each log's numbers before the dots, and those after them.
+fn split_entries(logs: &[Cells]) -> Option<(Vec<Cells>, Vec<Cells>)> {
+    let split = |entry: &String| {
+        let (left, right) = entry.split_once('.')?;
+        (is_number(left) && is_number(right)).then(|| (left.to_string(), right.to_string()))
+    };
+    logs.iter().map(|log| log.iter().map(split).collect::<Option<(Cells, Cells)>>()).collect()
 }
 
 /// Whether the numbers count up from 1 and start over with each term.
@@ -76,7 +63,7 @@ fn counts_within_terms(terms: &[String], numbers: &[String]) -> bool {
 }
 
 /// The number from which every row counts up, if there is one. Empty rows are ignored.
-pub(super) fn common_first_index(rows: &[Vec<String>]) -> Option<usize> {
+pub(super) fn common_first_index(rows: &[Cells]) -> Option<usize> {
     let mut starts = rows.iter().filter(|row| !row.is_empty()).map(|row| counts_from(row));
     let first = starts.next()??;
     starts.all(|start| start == Some(first)).then_some(first)

@@ -1,4 +1,6 @@
 //! Rejects texts that could be read as logs, but probably mean something else.
+//!
+//! For example, `S1: 1/1 2/1` would be three logs, but its author meant two entries of one log.
 
 use super::lines::Line;
 use super::row::{Item, ParsedRow};

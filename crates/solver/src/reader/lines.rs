@@ -1,4 +1,6 @@
 //! Splits pasted text into rows, and removes the markup that came with it.
+//!
+//! For example, `• **S1** → 1 1 2 // newest` becomes `S1 : 1 1 2`, with the comment `newest`.
 
 use super::vocabulary::{TITLES, counts_from, is_in, is_number, is_usual_name, term_digits, words};
 use super::{doubts, latex, lists, plain_character};

@@ -23,7 +23,7 @@ mod vocabulary;
 pub use self::characters::plain_character;
 use self::dotted::common_first_index;
 pub(crate) use self::row::MAX_WORD_CHARS;
-use self::row::{Item, ParsedRow};
+use self::row::{Cells, Item, ParsedRow};
 use self::vocabulary::{
     INDEXES, NODES, TERMS, TITLES, VARIABLES, counts_from, is_in, is_number, is_usual_name,
     mentions, words,
@@ -38,22 +38,24 @@ const MAX_TEXT_BYTES: usize = 8_000;
 const MAX_SKIPPED: usize = 6;
 const MAX_SKIPPED_CHARS: usize = 40;
 
+const DIFFERENT_INDEXES: &str =
+    "These logs start at different indexes. Start them all at the same index.";
 const UNCLEAR_LISTS: &str = "One row contains several lists, so it's unclear which numbers are the \
     terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.";
 
-/// Whether to allow two rows with the same name, or an unnamed row among named ones.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UnclearNames {
-    Refuse,
-    Accept,
-}
-
 /// Splits `text` into squares. Returns an error message if the text as a whole can't be read.
 pub fn read_table(text: &str) -> Result<Table, String> {
-    read(text, UnclearNames::Refuse)
+    let reader = read(text)?;
+    doubts::check_names(&reader.rows)?;
+    Ok(reader.finish())
 }
 
-pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Table, String> {
+/// Like [`read_table`], but allows two rows with the same name, or an unnamed row among named ones.
+pub(crate) fn read_with_unclear_names(text: &str) -> Result<Table, String> {
+    read(text).map(Reader::finish)
+}
+
+fn read(text: &str) -> Result<Reader, String> {
     if text.len() > MAX_TEXT_BYTES {
         return Err(format!(
             "This text is too long. The blackboard supports up to {MAX_NODES} logs with \
@@ -76,13 +78,8 @@ pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Table, Str
     reader.resolve_pairs()?;
     doubts::check_rows(&reader.rows)?;
     reader.resolve_dotted_entries()?;
-    if unclear_names == UnclearNames::Refuse {
-        doubts::check_names(&reader.rows)?;
-    }
-    Ok(reader.finish())
+    Ok(reader)
 }
-
-type Cells = Vec<String>;
 
 #[derive(Default)]
 struct Reader {
@@ -147,11 +144,7 @@ impl Reader {
     /// Records the first index if a heading's `numbers` count up, and skips the heading otherwise.
     fn take_indexes(&mut self, text: &str, numbers: &[&str]) -> Result<(), &'static str> {
         match (counts_from(numbers), self.first_index) {
-            (Some(first), Some(known)) if first != known => {
-                return Err(
-                    "These logs start at different indexes. Start them all at the same index.",
-                );
-            }
+            (Some(first), Some(known)) if first != known => return Err(DIFFERENT_INDEXES),
             (Some(first), _) => self.first_index = Some(first),
             (None, _) => self.skip(text),
         }
@@ -337,9 +330,7 @@ impl Reader {
         if !self.has_placeholders {
             self.first_index = Some(first_index);
         }
-        for (row, log) in self.rows.iter_mut().zip(logs) {
-            row.items = vec![Item::List(log)];
-        }
+        self.replace_entries(logs);
         Ok(())
     }
 
@@ -379,17 +370,17 @@ impl Reader {
     /// Replaces entries such as `2.1` with their terms.
     fn resolve_dotted_entries(&mut self) -> Result<(), &'static str> {
         let logs: Vec<_> = self.rows.iter().map(ParsedRow::cells).collect();
-        let Some(reading) = dotted::read(&logs, self.first_index).transpose()? else {
-            return Ok(());
-        };
-
-        if reading.first_index != 1 {
+        if let Some(reading) = dotted::read(&logs, self.first_index)? {
             self.first_index = Some(reading.first_index);
-        }
-        for (row, terms) in self.rows.iter_mut().zip(reading.logs) {
-            row.items = vec![Item::List(terms)];
+            self.replace_entries(reading.logs);
         }
         Ok(())
+    }
+
+    fn replace_entries(&mut self, logs: Vec<Cells>) {
+        for (row, terms) in self.rows.iter_mut().zip(logs) {
+            row.items = vec![Item::List(terms)];
+        }
     }
 
     /// Returns the rows without their notes and trailing gaps.

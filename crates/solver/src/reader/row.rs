@@ -1,4 +1,8 @@
 //! Parses the text of one row into its name, its marks, and its entries.
+//!
+//! In `Server 2 (down): 1 [1, 2] (stale)`, the *tokens* are the words and the *groups* in brackets.
+//! `Server 2` is the *label*, `down` is a *mark*, `1` and `[1, 2]` are *items*, and `(stale)` is a
+//! *note*, which is reported as ignored.
 
 use super::lines::Line;
 use super::vocabulary::{
@@ -12,13 +16,15 @@ const DASHES: [char; 4] = ['-', '−', '–', '—'];
 const OPENING: [char; 3] = ['(', '[', '{'];
 const CLOSING: [char; 3] = [')', ']', '}'];
 
+pub(super) type Cells = Vec<String>;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Item {
     /// The text in one square. It's a term, an empty string for a gap, or a mistake.
     Cell(String),
     /// Values in brackets. `[1, 1, 2]` is a log, but `(3, 2)` could also be a single entry,
     /// depending on the other rows.
-    List(Vec<String>),
+    List(Cells),
 }
 
 pub(super) struct ParsedRow {
@@ -129,7 +135,7 @@ impl ParsedRow {
         self.is_marked("leader") && !mentions(&self.line.text, FORMER)
     }
 
-    pub(super) fn cells(&self) -> Vec<String> {
+    pub(super) fn cells(&self) -> Cells {
         let cells_of = |item: &Item| match item {
             Item::Cell(text) => vec![text.clone()],
             Item::List(texts) => texts.clone(),
