@@ -1,38 +1,76 @@
 //! The reasons why a data folder can't be used.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fmt, io};
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum DataError {
-    /// Another server has locked the folder.
+    #[error("Another Kvorum server is using {0}. Stop it, or choose another folder.")]
     InUse(PathBuf),
-    /// This server lost its lock, and the journal changed in the meantime. Another server may have
-    /// written to it.
+    /// Another server may have written to the journal while this one had lost its lock.
+    #[error(
+        "The lock in {0} was removed and the journal has changed, so this server's data may be out \
+         of date. Restart the server."
+    )]
     Superseded(PathBuf),
-    /// The file is a symbolic link whose target doesn't exist.
+    #[error(
+        "{0} is a symbolic link to a file that doesn't exist. Restore that file, or remove the link."
+    )]
     DanglingLink(PathBuf),
-    /// The file was written by a newer version of Kvorum.
+    #[error(
+        "{0} was written by a newer version of Kvorum. Use that version, or choose another folder."
+    )]
     Newer(PathBuf),
-    /// The file is damaged at `line` (counted from 1), which starts `bytes` bytes before its end.
-    Damaged {
-        file: PathBuf,
-        line: usize,
-        bytes: usize,
-    },
-    /// The journal doesn't exist, although the folder has had one.
+    /// `line` is counted from 1, and `bytes` from the start of that line.
+    #[error(
+        "{file} is damaged at line {line}, {bytes} bytes before its end. The file wasn't changed. \
+         Restore it from a backup, or use another folder.{advice}",
+        advice = salvage_advice(.file)
+    )]
+    Damaged { file: PathBuf, line: usize, bytes: usize },
+    #[error(
+        "{0} is missing, although this store has saved data there. Put the file back, or restore a \
+         backup. To start over with an empty store, delete {last_sync}.",
+        last_sync = last_sync_beside(.0)
+    )]
     Missing(PathBuf),
-    /// The journal ends before the last record that was synced.
+    #[error(
+        "{0} ends before the last acknowledged write, so it's either damaged or an older copy. The \
+         file wasn't changed. Restore a backup, or delete {last_sync} to use the journal as it is \
+         and give up the later writes.{advice}",
+        last_sync = last_sync_beside(.0),
+        advice = salvage_advice(.0)
+    )]
     Incomplete(PathBuf),
     /// The journal may have lost its end, because the file that would reveal that is damaged.
+    #[error(
+        "{problem} Restore a backup, or delete {last_sync} to use the journal as it is.{advice}",
+        problem = describe_damaged_last_sync(.0),
+        last_sync = last_sync_beside(.0),
+        advice = salvage_advice(.0)
+    )]
     DamagedLastSync(PathBuf),
     /// The journal is intact, but its run can't be opened. The string says why.
+    #[error(
+        "The cluster in {0} can't be reopened: {1}. The file wasn't changed.{advice}",
+        advice = salvage_advice(.0)
+    )]
     Rejected(PathBuf, String),
-    /// The journal is intact, but replaying it doesn't reproduce the state that was recorded.
+    #[error(
+        "Replaying {0} produced a cluster that differs from the stored one. The file wasn't \
+         changed. Use the version of Kvorum that wrote it.{advice}",
+        advice = salvage_advice(.0)
+    )]
     Differs(PathBuf),
+    #[error("{0} can't be read: {1}.")]
     Unreadable(PathBuf, io::Error),
+    #[error("{}", describe_unwritable(.0, .1))]
     Unwritable(PathBuf, io::Error),
-    /// The disk is full. The number is roughly how many bytes the write needs.
+    /// The number is roughly how many bytes the write needs.
+    #[error(
+        "{0} can't be written because the disk is full. It needs about {kilobytes} kB of free space.",
+        kilobytes = .1.div_ceil(1_000)
+    )]
     Full(PathBuf, usize),
 }
 
@@ -62,69 +100,6 @@ impl DataError {
     }
 }
 
-impl fmt::Display for DataError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::InUse(folder) => write!(
-                f,
-                "Another Kvorum server is using {}. Stop it, or choose another folder.",
-                folder.display()
-            ),
-            Self::Superseded(folder) => write!(
-                f,
-                "The lock in {} was removed and the journal has changed, so this server's data may \
-                 be out of date. Restart the server.",
-                folder.display()
-            ),
-            Self::DanglingLink(file) => write!(
-                f,
-                "{} is a symbolic link to a file that doesn't exist. Restore that file, or remove \
-                 the link.",
-                file.display()
-            ),
-            Self::Newer(file) => write!(
-                f,
-                "{} was written by a newer version of Kvorum. Use that version, or choose another \
-                 folder.",
-                file.display()
-            ),
-            Self::Damaged { file, line, bytes } => write!(
-                f,
-                "{} is damaged at line {line}, {bytes} bytes before its end. The file wasn't \
-                 changed. Restore it from a backup, or use another folder.{}",
-                file.display(),
-                salvage_advice(file)
-            ),
-            Self::Missing(file) => f.write_str(&describe_missing(file)),
-            Self::Incomplete(file) => f.write_str(&describe_incomplete(file)),
-            Self::DamagedLastSync(file) => f.write_str(&explain_damaged_last_sync(file)),
-            Self::Rejected(file, reason) => write!(
-                f,
-                "The cluster in {} can't be reopened: {reason}. The file wasn't changed.{}",
-                file.display(),
-                salvage_advice(file)
-            ),
-            Self::Differs(file) => write!(
-                f,
-                "Replaying {} produced a cluster that differs from the stored one. The file \
-                 wasn't changed. Use the version of Kvorum that wrote it.{}",
-                file.display(),
-                salvage_advice(file)
-            ),
-            Self::Unreadable(file, error) => {
-                write!(f, "{} can't be read: {error}.", file.display())
-            }
-            Self::Full(path, bytes) => write!(
-                f,
-                "{} can't be written because the disk is full. It needs about {} kB of free space.",
-                path.display(),
-                bytes.div_ceil(1_000)
-            ),
-            Self::Unwritable(path, error) => f.write_str(&describe_unwritable(path, error)),
-        }
-    }
-}
-
 fn describe_unwritable(path: &Path, error: &io::Error) -> String {
     let path = path.display();
     if is_disk_full(error) {
@@ -142,38 +117,13 @@ fn describe_unwritable(path: &Path, error: &io::Error) -> String {
 pub(super) fn describe_damaged_last_sync(journal: &Path) -> String {
     format!(
         "{} is damaged, so Kvorum can't tell whether {} has every acknowledged write.",
-        journal.with_file_name(super::LAST_SYNC).display(),
+        last_sync_beside(journal),
         journal.display()
     )
 }
 
-fn explain_damaged_last_sync(journal: &Path) -> String {
-    format!(
-        "{} Restore a backup, or delete {} to use the journal as it is.{}",
-        describe_damaged_last_sync(journal),
-        journal.with_file_name(super::LAST_SYNC).display(),
-        salvage_advice(journal)
-    )
-}
-
-fn describe_missing(journal: &Path) -> String {
-    format!(
-        "{} is missing, although this store has saved data there. Put the file back, or restore a \
-         backup. To start over with an empty store, delete {}.",
-        journal.display(),
-        journal.with_file_name(super::LAST_SYNC).display()
-    )
-}
-
-fn describe_incomplete(journal: &Path) -> String {
-    format!(
-        "{} ends before the last acknowledged write, so it's either damaged or an older copy. The \
-         file wasn't changed. Restore a backup, or delete {} to use the journal as it is and give \
-         up the later writes.{}",
-        journal.display(),
-        journal.with_file_name(super::LAST_SYNC).display(),
-        salvage_advice(journal)
-    )
+fn last_sync_beside(journal: &Path) -> String {
+    journal.with_file_name(super::LAST_SYNC).display().to_string()
 }
 
 /// A sentence to append to an error message. It's empty for files other than the journal, because
@@ -184,5 +134,3 @@ fn salvage_advice(file: &Path) -> String {
     }
     format!(" Run `kvorum dump --salvage {}` to print the intact keys.", file.display())
 }
-
-impl std::error::Error for DataError {}

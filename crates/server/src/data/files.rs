@@ -270,15 +270,8 @@ fn temporary_path(target: &Path) -> PathBuf {
         target.with_extension("new")
     } else {
         // A link's target can have any name, so replacing its extension could clobber a neighbor.
-        with_suffix(target, ".new")
+        target.with_added_extension("new")
     }
-}
-
-/// Appends `suffix` to a path, keeping any extension that it already has.
-pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut extended = path.as_os_str().to_owned();
-    extended.push(suffix);
-    extended.into()
 }
 
 /// The error for a file that was modified, replaced, or removed while we were using it.

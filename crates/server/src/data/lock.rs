@@ -107,7 +107,7 @@ fn lock_for_link_target(folder: &Path) -> Result<Option<RequiredLock>, DataError
     let path = if target.ends_with(JOURNAL) {
         target.with_file_name(LOCK_FILE_NAME)
     } else {
-        files::with_suffix(&target, ".lock")
+        target.with_added_extension("lock")
     };
     Ok(Some(RequiredLock { path, protected_path: target }))
 }

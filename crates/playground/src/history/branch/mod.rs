@@ -44,7 +44,7 @@ pub struct BranchHistory {
     /// In chronological order. The first one is always the start of the branch.
     keyframes: Vec<Keyframe>,
     /// The number of events between keyframes.
-    keyframe_interval: u64,
+    pub(crate) keyframe_interval: u64,
     /// The furthest instant that a playback has reached.
     played_end: Instant,
     /// The furthest instant that had been reached when the branch was saved or folded.
@@ -373,14 +373,6 @@ impl BranchHistory {
 /// An upper bound on the size of these actions when they're saved as text.
 fn text_bytes(actions: &[TimedAction]) -> usize {
     actions.iter().map(TimedAction::bytes).sum()
-}
-
-#[cfg(test)]
-impl BranchHistory {
-    /// Sets the number of events between future keyframes.
-    pub(crate) fn set_keyframe_interval(&mut self, events: u64) {
-        self.keyframe_interval = events;
-    }
 }
 
 #[cfg(test)]

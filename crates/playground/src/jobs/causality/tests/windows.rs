@@ -46,7 +46,7 @@ fn a_window_gives_the_same_answers_as_a_full_replay() {
     for seed in 0..sweep::size(2, 12) {
         // Frequent keyframes let a window start well after the beginning of the run.
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
-        playground.context.run.branches[0].history.set_keyframe_interval(3_000);
+        playground.context.run.branches[0].history.keyframe_interval = 3_000;
         playground.apply(Input::Speed(Speed::new(50_000))).unwrap();
         run_command(&mut playground, "clients 4 keys 3 writes 60% every 40ms");
         run_command(&mut playground, "snapshot every 60");
