@@ -7,9 +7,10 @@ use std::time::Duration;
 use std::{future, io};
 
 use anyhow::Result;
+use axum::extract::{ConnectInfo, Request, State};
 use axum::http::HeaderValue;
 use axum::http::header::{CACHE_CONTROL, X_FRAME_OPTIONS};
-use axum::middleware::{from_fn, from_fn_with_state, map_response};
+use axum::middleware::{Next, from_fn, from_fn_with_state, map_response};
 use axum::response::Response;
 use axum::{Extension, Router};
 use kvorum_server_protocol::LIMITS;
@@ -116,24 +117,23 @@ impl Listeners {
         let watch_gate = WatchGate::new(OPEN_FILES.max_watches(), stopping.clone());
         let api_routes = api_routes.layer(Extension(watch_gate));
 
-        let new_server = |router: Router| HttpServer {
-            // Each layer clones all the inner ones for every request, so this one does two jobs.
-            router: router.layer(map_response(async |response| {
-                forbid_caching(api::explain_status(response))
-            })),
+        let new_server = |router: Router, guard: Guard| HttpServer {
+            router: router.layer(from_fn_with_state(guard, guard_and_finish)),
             idle_timeout: idle_timeout(access),
             write_timeout: WRITE_TIMEOUT,
             stopping: stopping.clone(),
         };
 
         let page_routes = page_routes(api_routes.clone(), app_routes, self.page_tokens.into());
-        let all_routes = page_routes.layer(from_fn_with_state(access, access::check_origin));
-        let main_server = new_server(all_routes).serve(self.page);
+        let main_server = new_server(page_routes, Guard::Origin(access)).serve(self.page);
         let store_server = async {
             if let Some(store) = self.store {
                 let routes = api_routes.layer(from_fn(safe_methods::reject_writes_by_get));
-                let server = new_server(restrict_access(routes, store.token.clone()));
-                store.serve(server).await;
+                let guard = match store.token.clone() {
+                    Some(token) => Guard::Token(Arc::from([token])),
+                    None => Guard::Origin(Access::ThisMachine),
+                };
+                store.serve(new_server(routes, guard)).await;
             }
         };
 
@@ -170,12 +170,25 @@ fn idle_timeout(access: Access) -> Duration {
     }
 }
 
-/// Requires the token on every route or, if there's no token, accepts only local requests.
-fn restrict_access(routes: Router, token: Option<Token>) -> Router {
-    match token {
-        Some(token) => routes.layer(from_fn_with_state(Arc::from([token]), access::check_token)),
-        None => routes.layer(from_fn_with_state(Access::ThisMachine, access::check_origin)),
-    }
+/// The check that every request to a socket has to pass.
+#[derive(Clone)]
+enum Guard {
+    Origin(Access),
+    Token(Arc<[Token]>),
+}
+
+/// Each layer clones all the inner ones for every request, so this middleware does several jobs.
+async fn guard_and_finish(
+    State(guard): State<Guard>,
+    peer: ConnectInfo<SocketAddr>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let response = match guard {
+        Guard::Origin(access) => access::check_origin(State(access), peer, request, next).await,
+        Guard::Token(tokens) => access::check_token(State(tokens), request, next).await,
+    };
+    forbid_caching(api::explain_status(response))
 }
 
 /// Forbids caching unless the response has its own policy, as the app's files do.
