@@ -73,6 +73,11 @@ impl EventLog {
         self.push(LogItem::Fact(fact, significance));
     }
 
+    /// Leaves a fact out of the log, but keeps [`Self::latest_led_term`] up to date.
+    pub(crate) fn skip(&mut self, fact: &Fact) {
+        self.leaders.update(&fact.what);
+    }
+
     /// The latest term that has had a leader, even if that leader is gone.
     pub(crate) fn latest_led_term(&self) -> Term {
         self.leaders.latest_term

@@ -93,6 +93,8 @@ pub struct Playback {
     /// Whether the run has switched to the paper's Raft, and hasn't yet switched all four additions
     /// back on. Until it does, any combination of the additions counts as unmodified Raft.
     pub(crate) builds_on_paper: bool,
+    /// See [`Playground::run_headless`](crate::Playground::run_headless).
+    pub(crate) is_headless: bool,
 }
 
 impl Playback {
@@ -113,6 +115,7 @@ impl Playback {
             done: 0,
             work: 0,
             last_program_lines: None,
+            is_headless: false,
         }
     }
 
@@ -163,8 +166,10 @@ impl Playback {
             _ => {}
         }
 
-        self.message_traces.record_action(self.run.cluster(), in_flight);
-        self.operation_history.update(&self.run);
+        if !self.is_headless {
+            self.message_traces.record_action(self.run.cluster(), in_flight);
+            self.operation_history.update(&self.run);
+        }
         Ok(request_id)
     }
 
@@ -182,8 +187,9 @@ impl Playback {
     /// Runs the cluster's next event and updates the recent history.
     pub(crate) fn step(&mut self) {
         // A message is gone once it's been delivered, so it has to be inspected beforehand.
-        let footprint = EventFootprint::predict(self.run.cluster_mut());
-        if let EventFootprint::Message(trace) = &footprint
+        let footprint =
+            (!self.is_headless).then(|| EventFootprint::predict(self.run.cluster_mut()));
+        if let Some(EventFootprint::Message(trace)) = &footprint
             && let Some((at, NextEvent::Message(flight))) = self.run.cluster_mut().upcoming()
         {
             self.first_arrivals.record(at, trace.shape, &flight.body);
@@ -192,8 +198,10 @@ impl Playback {
         self.run.step();
         self.work += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
 
-        self.message_traces.record_event(self.run.cluster(), footprint);
-        self.operation_history.update(&self.run);
+        if let Some(footprint) = footprint {
+            self.message_traces.record_event(self.run.cluster(), footprint);
+            self.operation_history.update(&self.run);
+        }
     }
 
     /// Adds the time that programs just spent running to `work`, and remembers which source lines
@@ -261,7 +269,11 @@ impl Playback {
             if let Some(event_index) = &mut event_index {
                 event_index.note(position, &fact);
             }
-            self.event_log.note(fact);
+            if self.is_headless {
+                self.event_log.skip(&fact);
+            } else {
+                self.event_log.note(fact);
+            }
         }
 
         // This needs a second pass because it looks at the updated event log.

@@ -1,4 +1,6 @@
 //! Creates, restores, and runs the server's own simulated cluster. Both modes share this code.
+//!
+//! The cluster is headless, because a tab replays the actions to get its own views and captions.
 
 pub(crate) mod modules;
 pub(crate) mod restore;
@@ -29,6 +31,7 @@ pub(crate) fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
             seed_with_one_candidate(DEFAULT_NODE_COUNT, DEFAULT_SEED),
         ),
     };
+    playground.run_headless();
     // Setting the speed can't fail.
     let _ = playground.apply(Input::Speed(REAL_TIME_SPEED));
     playground
@@ -50,5 +53,6 @@ pub(crate) fn open_at_end(playground: &mut Playground, run: SavedRun) -> Result<
     if playground.is_past() {
         playground.apply_and_finish(Input::SeekEnd)?;
     }
+    playground.run_headless();
     playground.apply(Input::Speed(REAL_TIME_SPEED))
 }

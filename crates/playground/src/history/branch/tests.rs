@@ -8,7 +8,7 @@ use super::*;
 use crate::tests::driver::{
     advance, apply_and_wait, real_time_playground, run_command, run_for_millis, visible_state,
 };
-use crate::view::Speed;
+use crate::view::{RoleView, Speed};
 use crate::{Input, Playground};
 
 /// A five-node cluster under constant load from five clients.
@@ -136,4 +136,27 @@ fn a_folded_rerun_keeps_the_original_event_counts_of_its_actions() {
 
     let (_, _, actions) = rerun.for_rerun();
     assert_eq!(actions, original);
+}
+
+#[test]
+fn a_headless_playground_keeps_no_recent_past_but_reports_the_same_cluster() {
+    let mut shown = real_time_playground(5, 1);
+    let mut headless = real_time_playground(5, 1);
+    headless.run_headless();
+
+    // n1 is frozen while its successor is elected and dies, so only the history can tell.
+    for playground in [&mut shown, &mut headless] {
+        assert!(playground.drop_history());
+        for line in ["timeout n1", "as c1 set a 1", "pause n1"] {
+            run_command(playground, line);
+            run_for_millis(playground, 500);
+        }
+        let leader = playground.view().summary.leader.unwrap();
+        run_command(playground, &format!("kill {leader}"));
+    }
+
+    assert_eq!(headless.sentences(0).count(), 0);
+    assert_eq!((headless.digest(), headless.writes()), (shown.digest(), 1));
+    assert_eq!(headless.view().nodes[0].role, Some(RoleView::OldLeader));
+    assert_eq!(headless.view().nodes, shown.view().nodes);
 }

@@ -41,6 +41,12 @@ impl Playground {
         SavedRun { base: self.base().cloned(), archive: self.archive() }
     }
 
+    /// Stops keeping the recent history that only views and captions need, in this run and those
+    /// that continue it. The recording, the checkers, and the count of writes aren't affected.
+    pub fn run_headless(&mut self) {
+        self.context.run.playback.is_headless = true;
+    }
+
     /// Starts mirroring a saved run's current branch from its beginning. Returns the update that
     /// adds the branch's actions, which the caller should apply next.
     pub fn mirror_from_base(
@@ -135,6 +141,7 @@ impl Playground {
         let mut run =
             ShownRun::new(self.allocate_run_id(), self.recording().cluster_config, beginning);
         run.introduction = self.introduction().clone();
+        run.playback.is_headless = self.context.run.playback.is_headless;
 
         self.replace_run(run);
         self.revision += 1;
