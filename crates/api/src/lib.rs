@@ -32,7 +32,9 @@ mod spelling;
 mod txn;
 mod watch;
 
-pub use listing::{ListedEntry, Listing, ListingCursor, ListingPart, served_store};
+pub use listing::{
+    ListedEntry, Listing, ListingCursor, ListingPart, copy_served_store, served_store,
+};
 pub use parameters::{parameter_text, parse_form, parse_node_name, to_ttl};
 #[cfg(any(unix, windows))]
 pub use real_clients::roster;

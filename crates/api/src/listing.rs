@@ -4,7 +4,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::Index;
 use kvorum_raft::store::{Key, Revision, Store, Stored, Ttl};
 use kvorum_sim::cluster::{Cluster, Machine};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::response::to_json;
 use super::{ApiResponse, ResponseBody};
@@ -17,22 +17,13 @@ pub enum Listing {
     Keys {
         prefix: String,
         after: String,
-        #[serde(deserialize_with = "deserialize_count")]
         offset: usize,
-        #[serde(deserialize_with = "deserialize_count")]
         limit: usize,
         /// Whether to list each key's value and revision too.
         with_values: bool,
     },
     /// Lists every key with its value, as one JSON object per line.
     Dump,
-}
-
-/// The server's `usize` has 64 bits, but that of the app, which receives the request, has only 32.
-pub(super) fn deserialize_count<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<usize, D::Error> {
-    u64::deserialize(deserializer).map(|count| usize::try_from(count).unwrap_or(usize::MAX))
 }
 
 /// One key in a listing.
@@ -61,12 +52,10 @@ impl<'a> ListedEntry<'a> {
         let ttl = self.ttl.map(|ttl| format!(r#","ttl":"{ttl}""#)).unwrap_or_default();
         format!("{{\"key\":{},\"value\":{}{ttl}}}\n", to_json(self.key), to_json(self.value))
     }
+}
 
-    fn to_json_with_revision(self) -> String {
-        let key = to_json(self.key);
-        let value = to_json(self.value);
-        format!(r#"{{"key":{key},"value":{value},"revision":{}}}"#, self.revision)
-    }
+pub(super) fn entry_json(key: &str, value: Option<&str>, revision: Revision) -> String {
+    format!(r#"{{"key":{},"value":{},"revision":{revision}}}"#, to_json(key), to_json(&value))
 }
 
 /// A piece of a listing's text. The last piece ends with a newline.
@@ -83,14 +72,6 @@ pub struct ListingCursor {
 }
 
 impl Listing {
-    /// Builds the response from the [`served_store`] of a cluster that runs the built-in Raft.
-    pub fn of_cluster(&self, cluster: &Cluster) -> ApiResponse {
-        match served_store(cluster) {
-            Some((_, store)) => self.of_store(store),
-            None => self.of_store(&Store::new()),
-        }
-    }
-
     pub fn of_store(&self, store: &Store) -> ApiResponse {
         ApiResponse::listed(self.part_of_store(store, None, usize::MAX).text)
     }
@@ -178,7 +159,9 @@ impl Listing {
 
     fn item(&self, entry: ListedEntry<'_>) -> String {
         match self {
-            Self::Keys { with_values: true, .. } => entry.to_json_with_revision(),
+            Self::Keys { with_values: true, .. } => {
+                entry_json(entry.key, Some(entry.value), entry.revision)
+            }
             Self::Keys { with_values: false, .. } => to_json(entry.key),
             Self::Dump => entry.to_dump_line(),
         }
@@ -223,6 +206,11 @@ pub fn served_store(cluster: &Cluster) -> Option<(Index, &Store)> {
 
     // Fall back on the most advanced node that's still up.
     cluster.machines().filter_map(applied_store).max_by_key(|(last_applied, _)| *last_applied)
+}
+
+/// A cheap copy of the [`served_store`], which is empty if nothing has been committed yet.
+pub fn copy_served_store(cluster: &Cluster) -> Store {
+    served_store(cluster).map(|(_, store)| store.clone()).unwrap_or_default()
 }
 
 /// Returns the server's last applied index and its store, if it's up and has applied any entries.

@@ -13,6 +13,9 @@ use super::ApiResponse;
 use crate::numbers::read_duration;
 use crate::spelling::closest_spelling;
 
+/// The highest `limit` or `offset`. The server passes them on to the app, whose `usize` has 32 bits.
+pub(super) const MAX_COUNT: usize = u32::MAX as usize;
+
 /// Parses a query string or a URL-encoded form into names and values.
 pub fn parse_form(form: &[u8]) -> Result<Vec<(String, String)>, ApiResponse> {
     form.split(|byte| *byte == b'&')
@@ -153,7 +156,7 @@ impl<'a> Parameters<'a> {
 
         // Parse 64 bits, so that the app's 32-bit build accepts the same numbers as the server.
         match text.parse::<u64>() {
-            Ok(number) if number >= min => Ok(Some(usize::try_from(number).unwrap_or(usize::MAX))),
+            Ok(number) if number >= min => Ok(Some(number.min(MAX_COUNT as u64) as usize)),
             _ => Err(ApiResponse::bad_request(format!(
                 "`{name}` must be a whole number of at least {min}, not `{text}`"
             ))),

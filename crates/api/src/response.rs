@@ -65,54 +65,45 @@ impl From<ResponseBody> for ApiResponse {
     }
 }
 
-impl ResponseBody {
-    fn of(operation: &Operation, answer: &Answer) -> Self {
-        let error = |status, message| Self::Error { status, message };
-        match answer {
-            Answer::Changed if let Operation::Change(Change::Add(node)) = operation => {
-                Self::NodeAdded(*node)
+impl ApiResponse {
+    /// The response to a finished operation, given its answer and the revision that came with it.
+    pub fn of(operation: &Operation, answer: &Answer, revision: Option<Revision>) -> Self {
+        let has_several_keys = operation.command().is_some_and(|command| !command.has_one_key());
+        let response = match answer {
+            Answer::Value(value)
+                if let (Operation::Watch { key, .. }, Some(revision)) = (operation, revision) =>
+            {
+                Self::watched_key(key, value.as_ref().map(Value::as_str), revision)
             }
-            Answer::Outcome(Outcome::Written | Outcome::Deleted) | Answer::Changed => Self::Success,
-            Answer::Value(Some(value)) => Self::Value(value.clone()),
+            Answer::Value(Some(value)) => ResponseBody::Value(value.clone()).into(),
+            Answer::Outcome(Outcome::Written)
+                if has_several_keys && let Some(revision) = revision =>
+            {
+                ResponseBody::Committed(revision).into()
+            }
+            Answer::Changed if let Operation::Change(Change::Add(node)) = operation => {
+                ResponseBody::NodeAdded(*node).into()
+            }
+            Answer::Outcome(Outcome::Written | Outcome::Deleted) | Answer::Changed => {
+                Self::success()
+            }
 
             Answer::Value(None) | Answer::Outcome(Outcome::NotFound) => {
-                error(404, "Key not found".into())
+                Self::error(404, "Key not found".into())
             }
             Answer::Outcome(Outcome::Mismatch(_) | Outcome::Unmet(_))
             | Answer::Differed
-            | Answer::Ended { .. } => error(409, answer.to_string()),
+            | Answer::Ended { .. } => Self::error(409, answer.to_string()),
             Answer::Refused(Refusal::LastServer) => {
-                error(409, format!("{answer}: add another node first"))
+                Self::error(409, format!("{answer}: add another node first"))
             }
             Answer::Outcome(Outcome::Forgotten | Outcome::Expired(_))
             | Answer::Refused(_)
             | Answer::Unknown
             | Answer::Unread
-            | Answer::Failed(_) => error(503, answer.to_string()),
-        }
-    }
-}
-
-impl ApiResponse {
-    /// The response to a finished operation, given its answer and the revision that came with it.
-    pub fn of(operation: &Operation, answer: &Answer, revision: Option<Revision>) -> Self {
-        match operation {
-            Operation::Watch { key, .. }
-                if let (Answer::Value(value), Some(revision)) = (answer, revision) =>
-            {
-                Self::watched_key(key, value.as_ref().map(Value::as_str), revision)
-            }
-            Operation::Write(command) if !command.has_one_key() => match revision {
-                Some(revision) if *answer == Answer::Outcome(Outcome::Written) => {
-                    ResponseBody::Committed(revision).into()
-                }
-                Some(_) | None => ResponseBody::of(operation, answer).into(),
-            },
-            Operation::Write(_)
-            | Operation::Read { .. }
-            | Operation::Watch { .. }
-            | Operation::Change(_) => Self { body: ResponseBody::of(operation, answer), revision },
-        }
+            | Answer::Failed(_) => Self::unavailable(answer.to_string()),
+        };
+        if has_several_keys { response } else { Self { revision, ..response } }
     }
 
     pub fn success() -> Self {

@@ -5,7 +5,7 @@ use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use serde::{Deserialize, Serialize};
 
-use super::parameters::{Parameters, parse_node_name, to_ttl};
+use super::parameters::{MAX_COUNT, Parameters, parse_node_name, to_ttl};
 use super::{ApiResponse, Listing, Watch, WatchTarget, WatchedPrefix, parse_form, txn};
 
 /// A valid HTTP request, after parsing.
@@ -270,7 +270,7 @@ fn parse_watch(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiResp
         (Some(_), None) => WatchTarget::Key(parameters.key()?),
         (None, Some(text)) => WatchTarget::Prefix(WatchedPrefix {
             text: text.to_string(),
-            limit: limit.unwrap_or(usize::MAX),
+            limit: limit.unwrap_or(MAX_COUNT),
         }),
         (None, None) | (Some(_), Some(_)) => {
             return Err(ApiResponse::bad_request("give either `key` or `prefix`".to_string()));
@@ -286,7 +286,7 @@ fn parse_keys(_path: &str, parameters: Parameters<'_>) -> Result<Route, ApiRespo
         prefix: parameters.optional("prefix").unwrap_or_default().to_string(),
         after: parameters.optional("after").unwrap_or_default().to_string(),
         offset: parameters.whole_number("offset", 0)?.unwrap_or(0),
-        limit: parameters.whole_number("limit", 1)?.unwrap_or(usize::MAX),
+        limit: parameters.whole_number("limit", 1)?.unwrap_or(MAX_COUNT),
         with_values: parameters.flag("values")?,
     }))
 }

@@ -6,8 +6,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Key, Revision, Store};
 use serde::{Deserialize, Serialize};
 
-use super::listing::deserialize_count;
-use super::response::to_json;
+use super::listing::entry_json;
 use super::{ApiResponse, Listing, ResponseBody};
 
 /// A request to respond once something differs from what the client has seen.
@@ -32,7 +31,6 @@ pub enum WatchTarget {
 pub struct WatchedPrefix {
     pub text: String,
     /// The most keys that the response lists. A change to a later key still ends the watch.
-    #[serde(deserialize_with = "deserialize_count")]
     pub limit: usize,
 }
 
@@ -65,9 +63,7 @@ impl WatchTarget {
 impl ApiResponse {
     /// The response to a watch on one key.
     pub fn watched_key(key: &Key, value: Option<&str>, revision: Revision) -> Self {
-        let key = to_json(key.as_str());
-        let value = to_json(&value);
-        let json = format!(r#"{{"key":{key},"value":{value},"revision":{revision}}}"#);
+        let json = entry_json(key.as_str(), value, revision);
         Self { body: ResponseBody::Formatted(json.into()), revision: Some(revision) }
     }
 }

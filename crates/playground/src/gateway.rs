@@ -14,10 +14,10 @@ use std::collections::VecDeque;
 
 use kvorum_api::{
     ApiResponse, ClusterStatus, LiveRequest, NodeStatus, ResponseBody, Route, WatchTarget,
-    served_store,
+    copy_served_store,
 };
 use kvorum_determinism::time::Duration;
-use kvorum_raft::store::{ClientId, Outcome, Revision, Store};
+use kvorum_raft::store::{ClientId, Outcome, Revision};
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, ActionError, Answer, CLIENT_TIMEOUT, Operation, Timing};
 
@@ -158,12 +158,13 @@ fn execute(
         }
         Route::List(listing) => playground.list(listing),
         // Only the server can wait in real time, so this is a watch whose wait is over.
-        Route::Watch(watch) => current_state(&watch.target, playground),
+        Route::Watch(watch) => watch.target.state_in(&copy_served_store(playground.cluster())),
         Route::Request(_, Some(node)) if playground.cluster().machine(*node).is_none() => {
             ApiResponse::unknown_via(*node)
         }
         Route::Request(watch @ Operation::Watch { key, .. }, via) => {
-            let state = current_state(&WatchTarget::Key(key.clone()), playground);
+            let state =
+                WatchTarget::Key(key.clone()).state_in(&copy_served_store(playground.cluster()));
             start_simulated_watch(watch, *via, client, playground).err().unwrap_or(state)
         }
         Route::Request(operation, via) => {
@@ -195,13 +196,6 @@ fn submit(
     playground
         .apply(Input::Outside { ticket, operation: operation.clone(), via, client })
         .map_err(|problem| to_rejection(&problem, operation, playground))
-}
-
-fn current_state(target: &WatchTarget, playground: &Playground) -> ApiResponse {
-    match served_store(playground.cluster()) {
-        Some((_, store)) => target.state_in(store),
-        None => target.state_in(&Store::new()),
-    }
 }
 
 /// Starts a participant's watch, whose result the class sees in the cluster. It isn't tracked like

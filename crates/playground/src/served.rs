@@ -3,7 +3,7 @@
 //! This covers listing the data, checking health, and counting the acknowledged writes that would
 //! be lost if the user undid an action or switched branches.
 
-use kvorum_api::{ApiResponse, ListedEntry, Listing, served_store};
+use kvorum_api::{ApiResponse, ListedEntry, Listing, copy_served_store, served_store};
 use kvorum_raft::Index;
 use kvorum_raft::store::Revision;
 use kvorum_script::recording::RunPosition;
@@ -86,18 +86,16 @@ impl Playground {
     pub fn list(&self, listing: &Listing) -> ApiResponse {
         let cluster = self.cluster();
         if !cluster.has_programs() {
-            return listing.of_cluster(cluster);
+            return listing.of_store(&copy_served_store(cluster));
         }
 
+        if matches!(listing, Listing::Keys { with_values: true, .. }) {
+            return unsupported_by_programs();
+        }
         // An empty dump would wrongly suggest that there's no data.
-        let needs_all_data = match listing {
-            Listing::Keys { with_values: true, .. } => {
-                return unsupported_by_programs();
-            }
-            Listing::Keys { with_values: false, .. } => false,
-            Listing::Dump => true,
-        };
-        if needs_all_data && cluster.machines().all(|machine| store_of(machine).is_none()) {
+        if *listing == Listing::Dump
+            && cluster.machines().all(|machine| store_of(machine).is_none())
+        {
             let body = "the program on these nodes doesn't expose its store".to_string();
             return ApiResponse::error(501, body);
         }

@@ -4,7 +4,7 @@
 //! reads it. To send a request to a specific node, use the node's name as the host. The parameters
 //! `reads=stale`, `from=n3`, and `via=n3` mean the same as they do in the script language.
 
-use kvorum_api::{ApiResponse, Route, Watch, WatchTarget, parse_node_name};
+use kvorum_api::{ApiResponse, Route, Watch, WatchTarget, copy_served_store, parse_node_name};
 use kvorum_raft::store::TtlClock;
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Cluster, Operation};
@@ -61,7 +61,7 @@ impl Curl {
                 Self::Send { operation, via: None }
             }
             (Ok(Route::List(listing)), Some(cluster)) if !cluster.has_programs() => {
-                Self::Listed(listing.of_cluster(cluster))
+                Self::Listed(listing.of_store(&copy_served_store(cluster)))
             }
             (Ok(_), _) => {
                 let reason =

@@ -27,7 +27,7 @@ use serde::de::DeserializeOwned;
 
 /// The protocol version. Bump it whenever a type in any message changes, which
 /// `tests/repository/protocol_version.rs` checks.
-pub const VERSION: u16 = 8;
+pub const VERSION: u16 = 9;
 
 /// Why a message can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

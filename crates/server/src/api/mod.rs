@@ -39,8 +39,10 @@ pub(crate) fn is_api_path(path: &str) -> bool {
 
 /// The cluster behind the API, which can be simulated or real.
 pub(crate) trait Store: Clone + Send + Sync + 'static {
+    /// Sends a request from `client` if one was [reserved](Self::reserve_client) for its program.
     /// For a watch, this does the waiting, and the future is dropped if the client disconnects.
-    fn respond(&self, route: Route) -> impl Future<Output = Reply> + Send;
+    fn respond(&self, route: Route, client: Option<ClientId>)
+    -> impl Future<Output = Reply> + Send;
 
     /// Sets a simulated client aside for one program, and returns the first log index that its
     /// entries can have. Returns `None` if that client is taken, or the cluster isn't simulated.
@@ -52,11 +54,6 @@ pub(crate) trait Store: Clone + Send + Sync + 'static {
     /// leader. It stays the same if the server doesn't time the keys.
     fn lifetime_restarts(&self) -> u64 {
         0
-    }
-
-    /// Like [`Self::respond`], but sends the request from a client that was reserved.
-    fn respond_as(&self, _client: ClientId, route: Route) -> impl Future<Output = Reply> + Send {
-        self.respond(route)
     }
 }
 
@@ -93,7 +90,7 @@ async fn handle_request<S: Store>(
         match &client_name {
             // Boxing keeps this future small for the requests that have no name.
             Some(name) => Box::pin(real_clients.respond(store, name, route)).await,
-            None => store.respond(route).await,
+            None => store.respond(route, None).await,
         }
     };
     let reply = if is_watch { watch_gate.wait_for(respond).await } else { respond.await };

@@ -15,7 +15,7 @@ use kvorum_playground::view::labels::operation_label;
 use kvorum_raft::store::{ClientId, Key, Revision};
 use kvorum_sim::cluster::Operation;
 use tokio::sync::{Notify, watch};
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::{Reply, Store};
@@ -67,15 +67,13 @@ impl RealClients {
     /// Passes a request from the program `name` to the store, and takes note of how it goes.
     pub(super) async fn respond(&self, store: &impl Store, name: &str, route: Route) -> Reply {
         let Some(id) = self.roster().begin_request(name, &route, Instant::now()) else {
-            return store.respond(route).await;
+            return store.respond(route, None).await;
         };
         let _pending = PendingRequest { clients: self, id };
         self.0.arrival.notify_one();
 
-        let response = match self.sender_for(store, id.client).await {
-            Some(client) => store.respond_as(client, route.clone()).await,
-            None => store.respond(route.clone()).await,
-        };
+        let client = self.sender_for(store, id.client).await;
+        let response = store.respond(route.clone(), client).await;
         self.roster().record_response(id, &route, &response.head(), Instant::now());
         response
     }
@@ -105,13 +103,20 @@ impl RealClients {
     }
 
     async fn publish(&self, store: impl Store) -> Infallible {
-        let mut watches = HoldWatches::default();
+        // Each task is in a set of its own, because dropping a set ends its tasks.
+        let mut watches = BTreeMap::<(Key, Revision), JoinSet<()>>::new();
         loop {
             let now = Instant::now();
             self.roster().drop_idle(now);
             self.roster().follow_lifetime_restarts(store.lifetime_restarts(), now);
             let held_keys = self.roster().keys_to_watch(now);
-            watches.update(held_keys, self, &store);
+
+            // A finished watch may be needed again, because *Undo* can give a key its revision back.
+            watches.retain(|hold, task| held_keys.contains(hold) && task.try_join_next().is_none());
+            for hold in held_keys {
+                let watch = || self.clone().watch_hold(store.clone(), hold.clone());
+                watches.entry(hold.clone()).or_insert_with(|| JoinSet::from_iter([watch()]));
+            }
 
             self.publish_report();
             let is_empty = self.0.reports.borrow().is_empty();
@@ -132,50 +137,15 @@ impl RealClients {
     }
 
     /// Waits until `key` no longer has `revision`, and marks it as lost.
-    async fn watch_hold(self, store: impl Store, key: Key, revision: Revision) {
+    async fn watch_hold(self, store: impl Store, (key, revision): (Key, Revision)) {
         let target = WatchTarget::Key(key.clone());
         let watch = Watch { target, seen: Some(revision), wait: Operation::MAX_WAIT };
         loop {
-            match store.respond(Route::Watch(watch.clone())).await.head().revision {
+            match store.respond(Route::Watch(watch.clone()), None).await.head().revision {
                 Some(current) if current != revision => break,
                 _ => sleep(WATCH_RETRY_DELAY).await,
             }
         }
         self.roster().mark_lost(&key, revision, Instant::now());
-    }
-}
-
-/// The server's own watches on the keys that programs hold.
-#[derive(Default)]
-struct HoldWatches {
-    /// Dropping this ends them all.
-    tasks: JoinSet<()>,
-    by_hold: BTreeMap<(Key, Revision), AbortHandle>,
-}
-
-impl HoldWatches {
-    /// Starts and stops watches so that there's one for each of `held_keys`.
-    fn update(
-        &mut self,
-        held_keys: Vec<(Key, Revision)>,
-        clients: &RealClients,
-        store: &impl Store,
-    ) {
-        while self.tasks.try_join_next().is_some() {}
-
-        // A finished watch may be needed again, because *Undo* can give a key its revision back.
-        self.by_hold.retain(|hold, task| {
-            let is_needed = held_keys.contains(hold) && !task.is_finished();
-            if !is_needed {
-                task.abort();
-            }
-            is_needed
-        });
-
-        for (key, revision) in held_keys {
-            self.by_hold.entry((key.clone(), revision)).or_insert_with(|| {
-                self.tasks.spawn(clients.clone().watch_hold(store.clone(), key, revision))
-            });
-        }
     }
 }

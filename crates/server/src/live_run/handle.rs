@@ -96,8 +96,8 @@ impl Drop for JoinOnDrop {
 }
 
 impl Store for Handle {
-    async fn respond(&self, route: Route) -> Reply {
-        self.submit(LiveRequest::http(route), None).await
+    async fn respond(&self, route: Route, client: Option<ClientId>) -> Reply {
+        self.submit(LiveRequest { client, ..LiveRequest::http(route) }, None).await
     }
 
     async fn reserve_client(&self, client: ClientId) -> Option<Index> {
@@ -108,10 +108,6 @@ impl Store for Handle {
 
     fn lifetime_restarts(&self) -> u64 {
         self.lifetime_restarts.load(Ordering::Relaxed)
-    }
-
-    async fn respond_as(&self, client: ClientId, route: Route) -> Reply {
-        self.submit(LiveRequest { client: Some(client), ..LiveRequest::http(route) }, None).await
     }
 }
 

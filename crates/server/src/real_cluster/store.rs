@@ -5,6 +5,7 @@ use std::sync::Arc;
 use kvorum_api::{ApiResponse, ClusterStatus, NodeStatus, ResponseBody, Route};
 use kvorum_process::live::LiveStore;
 use kvorum_raft::Change;
+use kvorum_raft::store::ClientId;
 use kvorum_server_protocol::LIMITS;
 use kvorum_sim::cluster::Operation;
 use kvorum_trace::cluster::members;
@@ -67,7 +68,7 @@ impl RealStore {
 }
 
 impl Store for RealStore {
-    async fn respond(&self, route: Route) -> Reply {
+    async fn respond(&self, route: Route, _: Option<ClientId>) -> Reply {
         // Watchers have their own limit, and a watch should end if its client disconnects.
         if matches!(route, Route::Watch(_)) {
             let Ok(_permit) = self.watch_permits.try_acquire() else {

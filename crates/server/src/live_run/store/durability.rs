@@ -13,7 +13,7 @@
 //! separately, without putting any requests at risk. A run can't grow forever, though. Reads are
 //! kept out of an overdue run, and once writes have filled it, they have to wait for that record.
 
-use kvorum_api::{ApiResponse, Route, served_store};
+use kvorum_api::{ApiResponse, Route, copy_served_store, served_store};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::Playground;
 use kvorum_raft::Index;
@@ -22,7 +22,6 @@ use kvorum_server_protocol::{Extent, Feed, RunChange, UpdateTracker};
 use kvorum_sim::cluster::{Answer, Operation};
 
 use super::StoreRun;
-use super::requests::HeldAnswer;
 use crate::data::{DataError, DataFolder};
 use crate::live_run::{LiveRun, reply};
 use crate::simulation::new_cluster;
@@ -152,12 +151,12 @@ impl StoreRun {
 
         let sync_result = self.sync();
         let held_answers = std::mem::take(&mut self.requests.held_answers);
-        for HeldAnswer { route, requester, answer } in held_answers {
+        for (call, answer) in held_answers {
             let answer = match &sync_result {
                 Ok(()) => answer,
-                Err(error) => self.answer_after_failed_sync(&route, error),
+                Err(error) => self.answer_after_failed_sync(&call.request.route, error),
             };
-            reply(requester, answer);
+            reply(call.caller, answer);
         }
     }
 
@@ -195,12 +194,7 @@ impl StoreRun {
         // If the disk is already failing, leave the retries to writes and the retry timer.
         let is_synced = self.is_disk_healthy() && self.sync().is_ok();
         let playground = if is_synced { &self.playground } else { self.cluster_on_disk()? };
-
-        match served_store(playground.cluster()) {
-            Some((_, store)) => Some(store.clone()),
-            // Nothing has been committed yet.
-            None => Some(Store::default()),
-        }
+        Some(copy_served_store(playground.cluster()))
     }
 
     /// Retries the last sync if it failed. Call this before changing the cluster, so that changes

@@ -28,15 +28,8 @@ const SERVICE_UNAVAILABLE: u16 = 503;
 pub(super) struct Requests {
     /// The requests that the cluster is still working on.
     gateway: Gateway<Requester>,
-    pub(super) held_answers: Vec<HeldAnswer>,
-}
-
-/// A response that can't be sent until the data it depends on has been synced.
-pub(super) struct HeldAnswer {
-    /// Kept so that a read can be served from disk if the sync fails.
-    pub(super) route: Route,
-    pub(super) requester: Requester,
-    pub(super) answer: ApiResponse,
+    /// The responses that can't be sent until the data they depend on has been synced.
+    pub(super) held_answers: Vec<(Call<Requester>, ApiResponse)>,
 }
 
 impl Requests {
@@ -87,10 +80,10 @@ impl StoreRun {
 
         if *route == Route::SkipRevisions {
             let answer = self.skip_revisions();
-            return self.send_or_hold_answer(request.route, requester, answer);
+            return self.send_or_hold_answer(Call { request, caller: requester }, answer);
         }
         if let Some(answer) = self.read_if_run_is_overdue(route) {
-            return self.send_or_hold_answer(request.route, requester, answer);
+            return self.send_or_hold_answer(Call { request, caller: requester }, answer);
         }
         self.submit_to_cluster(Call { request, caller: requester });
 
@@ -128,7 +121,7 @@ impl StoreRun {
         self.resume_and_trim_history();
 
         if let Some((call, answer)) = self.requests.gateway.start(call, &mut self.playground) {
-            self.send_or_hold_answer(call.request.route, call.caller, answer);
+            self.send_or_hold_answer(call, answer);
         }
     }
 
@@ -142,9 +135,7 @@ impl StoreRun {
 
             for (call, completion) in self.requests.gateway.take_completions(&mut self.playground) {
                 match completion {
-                    Completion::Answered(answer) => {
-                        self.send_or_hold_answer(call.request.route, call.caller, answer);
-                    }
+                    Completion::Answered(answer) => self.send_or_hold_answer(call, answer),
                     // This can't go on forever, because each round renews an expired session.
                     Completion::MustResend => {
                         self.submit_to_cluster(call);
@@ -157,24 +148,25 @@ impl StoreRun {
 
     /// Handles the cluster's response to a request. If it depends on the stored data, it's held
     /// until the next sync, so that the client never sees anything that a crash could undo.
-    fn send_or_hold_answer(&mut self, route: Route, requester: Requester, mut answer: ApiResponse) {
+    fn send_or_hold_answer(&mut self, call: Call<Requester>, mut answer: ApiResponse) {
+        let route = &call.request.route;
         let is_unavailable = answer.status() == SERVICE_UNAVAILABLE;
 
         // A write that timed out has to be synced too, because it may still take effect, and tabs
         // will show it.
-        let changes_cluster = route == Route::Repair || route.write().is_some();
+        let changes_cluster = *route == Route::Repair || route.write().is_some();
         if changes_cluster && (answer.is_success() || is_unavailable) {
             self.durability.require_sync();
         }
 
-        if route == Route::Health || is_unavailable {
+        if *route == Route::Health || is_unavailable {
             answer = with_repair_advice(answer, &self.playground);
         }
 
         if route.depends_on_keys() {
-            self.requests.held_answers.push(HeldAnswer { route, requester, answer });
+            self.requests.held_answers.push((call, answer));
         } else {
-            reply(requester, answer);
+            reply(call.caller, answer);
         }
     }
 }

@@ -296,23 +296,16 @@ impl TemporaryRun {
             self.has_acked_writes = true;
             self.requests.missing_writes.remove(write.key());
             if self.requests.missing_writes.is_empty() {
-                self.dispatch_queued_requests();
+                for (request, requester) in take(&mut self.requests.queued) {
+                    self.dispatch(request, Some(requester));
+                }
             }
         } else {
             // The write is still missing, so the next request will trigger another replay.
-            self.reject_queued_requests(&response.into_text());
-        }
-    }
-
-    fn dispatch_queued_requests(&mut self) {
-        for (request, requester) in take(&mut self.requests.queued) {
-            self.dispatch(request, Some(requester));
-        }
-    }
-
-    fn reject_queued_requests(&mut self, reason: &str) {
-        for (_, requester) in take(&mut self.requests.queued) {
-            reply_unavailable(requester, reason);
+            let reason = response.into_text();
+            for (_, requester) in take(&mut self.requests.queued) {
+                reply_unavailable(requester, &reason);
+            }
         }
     }
 }
