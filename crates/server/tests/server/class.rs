@@ -242,7 +242,7 @@ async fn a_misbehaving_participant_is_disconnected_without_affecting_the_class()
         (
             vec![later],
             expect![
-                "the app and the server have different versions (9, 8); reload the page or restart the server"
+                "the app and the server have different versions (10, 9); reload the page or restart the server"
             ],
         ),
         (vec![[&answer[..2], &[200, 200]].concat()], expect!["the message is damaged"]),
