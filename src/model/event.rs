@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Lesson, RecordUpdate, Walkthrough, Weakness};
+use kvorum_course::{Lesson, Walkthrough, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::Demonstration;
@@ -180,7 +180,12 @@ impl Event {
 
         let is_from_runtime = matches!(self, Start | Tick(_) | Work | Upkeep(_) | Visibility(_));
         let is_from_peer = matches!(self, Server(_) | Participant(_) | Window(_) | Observed(_));
-        let is_about_storage = matches!(self, Storage(_) | Self::Store(..));
+        let is_about_storage = matches!(
+            self,
+            Storage(_)
+                | Self::Store(..)
+                | Self::Student(StudentEvent::Update(_) | StudentEvent::StorageChanged)
+        );
         let is_background = matches!(self, Background(_) | Deferred { .. });
         !(is_from_runtime || is_from_peer || is_about_storage || is_background)
     }
@@ -277,18 +282,11 @@ pub(crate) enum Effect {
     SaveWalkthrough(Rc<Walkthrough>),
     /// Puts the walkthrough with this text in the URL.
     LinkWalkthrough(String),
-
-    /// Reads the student's record. The runtime responds at once with [`StudentEvent::Read`].
-    ReadRecord,
-    UpdateRecord(Box<RecordUpdate>),
 }
 
 impl Effect {
     /// Whether this reads or changes what the browser has stored, apart from saved runs.
     pub(super) fn uses_storage(&self) -> bool {
-        matches!(
-            self,
-            Self::Store(..) | Self::SaveWalkthrough(_) | Self::ReadRecord | Self::UpdateRecord(_)
-        )
+        matches!(self, Self::Store(..) | Self::SaveWalkthrough(_))
     }
 }

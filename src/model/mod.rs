@@ -7,8 +7,9 @@
 //!
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or
 //! the progress of an export. `AppState` is saved through effects, but some data is written to
-//! storage directly. This applies to walkthroughs (see `src/ui/stored_value.rs`), parts of the
-//! student's record (see `src/features/shared/student.rs`), drafts, keys, and settings.
+//! storage directly. This applies to walkthroughs (see `src/ui/stored_value.rs`), drafts, keys, and
+//! settings. The students' records are the only storage that the model itself reads and writes (see
+//! `features/student.rs`).
 //!
 //! Mutually exclusive states are represented by four enums:
 //!
@@ -296,13 +297,16 @@ impl AppState {
         }
         self.reconcile_lesson_mode();
 
-        // These checks look redundant, but both functions are in the deferred module, and startup
+        // These checks look redundant, but the functions are in the deferred module, and startup
         // must not wait for it.
         if self.is_editor_open() || self.editor.is_synced() {
             self.reconcile_editor();
         }
         if self.practice.view != PracticeView::Closed {
             self.reconcile_practice();
+        }
+        if self.student.has_opened_records() {
+            self.report_record_problem();
         }
 
         if has_new_remark {

@@ -1,5 +1,8 @@
 //! Builds the initial state from the URL, the kind of server, and the values in browser storage.
 
+use std::rc::Rc;
+
+use kvorum_course::Records;
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Input, Playground, Speed};
@@ -186,7 +189,7 @@ pub(crate) enum Role {
 }
 
 /// Everything that the model needs to know about the browser when the app starts.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct StartupContext {
     /// The URL's query string, including the `?`.
     pub(crate) query: String,
@@ -208,6 +211,8 @@ pub(crate) struct StartupContext {
     pub(crate) preferred_speed: Speed,
     /// The stored values, in the order of [`StorageKey::ALL`].
     pub(crate) stored: [Option<String>; StorageKey::ALL.len()],
+    /// Opens the students' records. Without it, the app keeps none.
+    pub(crate) open_records: Option<Rc<dyn Fn() -> Records>>,
     /// The source of the app's random seeds and IDs.
     pub(crate) random: u64,
     pub(crate) now_ms: f64,
@@ -298,6 +303,7 @@ impl AppState {
         let mut slide = None;
         if screen.is_slide() {
             startup.stored = StartupContext::default().stored;
+            startup.open_records = None;
             startup.preferred_speed = Speed::Automatic;
             slide = Some(Box::new(Slide::from_query(&startup.query)));
         }

@@ -27,6 +27,7 @@ use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::cluster::animation::ticker;
 use crate::features::programs::lab_follower;
 use crate::features::runs::files;
+use crate::features::shared::student;
 use crate::model::Event;
 use crate::model::event::Visibility;
 use crate::model::features::practice::state::{PracticeEvent, PracticeView};
@@ -209,6 +210,7 @@ pub(crate) fn watch_deferred_module(session: &Session, app: &Scope<App>) {
 #[inline(never)]
 fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
     go::install();
+    student::watch_other_tabs(session.clone());
     session.send(Event::Deferred { is_loaded: true });
 
     // Open any homework, run, or trace that came with the page.

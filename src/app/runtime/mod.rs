@@ -32,7 +32,6 @@ use crate::features::programs::program_loader;
 use crate::features::runs::backup;
 use crate::features::runs::storage::Storage;
 use crate::features::search::worker_pool::WorkerPool;
-use crate::features::shared::student;
 use crate::model::layout::main_view::{MainViewMessage, PopupChange, ViewMode};
 use crate::model::startup::StorageKey;
 use crate::model::{Effect, Event};
@@ -176,8 +175,6 @@ impl Runtime {
             Effect::BeginsLesson(lesson) => guide::on_guide_started(&session, lesson.as_ref()),
             Effect::LinkWalkthrough(text) => stored::put_in_url(&text),
             Effect::SaveWalkthrough(walkthrough) => stored::save(&session, &walkthrough),
-            Effect::ReadRecord => student::send_record(&session),
-            Effect::UpdateRecord(update) => student::apply(&session, &update),
         }
     }
 }

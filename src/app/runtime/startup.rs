@@ -1,10 +1,12 @@
 //! Gathers what the app needs at startup from the URL, the server, and the browser's storage.
 
+use std::rc::Rc;
+
 use crate::browser::preferences::preferred_speed;
 use crate::browser::server::ServerKind;
-use crate::browser::{clock, deferred, dev_server, handout, random, server, storage, tab, url};
+use crate::browser::{clock, deferred, dev_server, random, server, storage, tab, url};
 use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
-use crate::features::shared::opened_link;
+use crate::features::shared::{opened_link, student};
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
 /// Gathers everything that the app's initial state depends on, and records the user's visit.
@@ -33,7 +35,7 @@ pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
 
     // Local HTML files may all share the same storage. Ignore the stored mode in an example
     // handout, because the student may have left *Code* open in another file.
-    if handout::shows_example() {
+    if opened_link::is_example_handout() {
         context.stored[StorageKey::Mode as usize] = None;
     }
 
@@ -60,6 +62,7 @@ fn read_url_and_storage() -> StartupContext {
         has_deferred: deferred::is_loaded(),
         preferred_speed: preferred_speed(),
         stored: StorageKey::ALL.map(read_stored),
+        open_records: Some(Rc::new(student::open_records)),
         random: random::number(),
         now_ms: clock::now_ms(),
         ..StartupContext::default()

@@ -1,7 +1,6 @@
 //! Shows the path that each recent request took through the cluster.
 
 use kvorum_playground::view::RequestTraceView;
-use kvorum_trace::format::System;
 use yew::{Html, Properties, component, html};
 
 use crate::ui::session::Session;
@@ -38,7 +37,11 @@ pub(crate) fn RequestsPanel(props: &Props) -> Html {
 /// Traces the given requests, or invites the user to send one if there are none.
 pub(crate) fn trace_list(session: &Session, request_traces: &[RequestTraceView]) -> Html {
     if request_traces.is_empty() {
-        return html! { <p class="empty-state">{ invitation(session) }</p> };
+        let invitation = session
+            .observed()
+            .and_then(|observed| observed.invitation())
+            .unwrap_or("Set a key and watch the request travel through the cluster.");
+        return html! { <p class="empty-state">{ invitation }</p> };
     }
 
     let traces = request_traces.iter().map(|request_trace| {
@@ -49,18 +52,5 @@ pub(crate) fn trace_list(session: &Session, request_traces: &[RequestTraceView])
         <div class="journeys lined-list" role="group" tabindex="0" aria-label="Latest requests">
             { for traces }
         </div>
-    }
-}
-
-/// Suggests a first request, depending on what kind of access Kvorum has to the cluster.
-fn invitation(session: &Session) -> &'static str {
-    match session.observed().map(|observed| observed.system) {
-        Some(System::Endpoints) => {
-            "Try getting a key. Kvorum has read-only access to this cluster."
-        }
-        Some(System::WritableEndpoints) => {
-            "Set or get a key. Your request will go to the real cluster."
-        }
-        _ => "Set a key and watch the request travel through the cluster.",
     }
 }

@@ -19,7 +19,6 @@ pub(crate) mod watch_bar;
 use kvorum_practice::Progress;
 use yew::{Html, Properties, component, html};
 
-use crate::features::shared::student::use_results_of_other_tabs;
 use crate::model::AppState;
 use crate::model::features::practice::state::round::Round;
 use crate::model::features::practice::state::{PracticeEvent, PracticeView};
@@ -52,8 +51,6 @@ pub(crate) fn screen(state: &AppState, session: &Session) -> Html {
 /// Shows the menu, the current problem, or the summary of a finished set.
 #[component]
 fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -> Html {
-    use_results_of_other_tabs(session);
-
     let open_round = if *view == PracticeView::Round { round.as_ref() } else { None };
     let content = match open_round {
         Some(round @ Round { attempt: Some(attempt), .. }) => html! {

@@ -7,6 +7,7 @@
 //! A draft of an exercise's program is listed in its student's record, like a task's saved run.
 //! Everyone who uses the browser can open the other drafts.
 
+use kvorum_course::RecordUpdate;
 use kvorum_sim::program::Source;
 
 use crate::browser::storage;
@@ -47,12 +48,11 @@ impl Draft {
     /// Loads the saved drafts that the tab's student may see, newest first.
     pub(crate) fn load_all(session: &Session) -> Vec<Self> {
         let mut drafts: Vec<Self> = used_slots().into_iter().filter_map(Self::load).collect();
-        student::with_records(session, |records| {
-            drafts.retain_mut(|draft| {
-                records.find_owners_of_draft(&draft.lineage, &draft.text);
-                draft.is_for_exercise = records.current().has_run(&draft.lineage);
-                records.may_see_run(&draft.lineage)
-            });
+        let state = session.state();
+        drafts.retain_mut(|draft| {
+            state.find_owners_of_draft(&draft.lineage, &draft.text);
+            draft.is_for_exercise = state.record().has_run(&draft.lineage);
+            state.may_see_run(&draft.lineage)
         });
 
         tiny_sort::unstable::sort_by(&mut drafts, |a, b| b.saved_at_ms.cmp(&a.saved_at_ms));
@@ -96,7 +96,7 @@ impl Draft {
     pub(crate) fn save(&mut self, session: &Session) -> bool {
         let is_saved = self.store();
         if is_saved && self.is_for_exercise {
-            student::change(session, |record| record.add_run(&self.lineage));
+            student::update(session, RecordUpdate::WorkedOnRun(self.lineage.clone()));
         }
         is_saved
     }

@@ -13,7 +13,6 @@ use wasm_bindgen_futures::spawn_local;
 use crate::browser::{storage, task};
 use crate::features::runs::backup;
 use crate::features::runs::run_store::{DeletedRecord, RunStore, StorageError, StoreEntry};
-use crate::features::shared::student;
 use crate::model::Event;
 use crate::model::run::origin::RunSource;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
@@ -171,15 +170,12 @@ impl Storage {
             return Some(entries);
         }
 
-        student::with_records(&self.session, |records| {
-            let runs = entries.iter().filter_map(|entry| entry.run.as_ref());
-            let runs: Vec<(&str, &str)> = runs.map(|run| (&*run.line, &*run.text)).collect();
-            records.find_owners_of_runs(&runs);
+        let runs = entries.iter().filter_map(|entry| entry.run.as_ref());
+        let runs: Vec<(&str, &str)> = runs.map(|run| (&*run.line, &*run.text)).collect();
+        let state = self.session.state();
+        state.find_owners_of_runs(&runs);
 
-            entries.retain(|entry| {
-                entry.run.as_ref().is_none_or(|run| records.may_see_run(&run.line))
-            });
-        });
+        entries.retain(|entry| entry.run.as_ref().is_none_or(|run| state.may_see_run(&run.line)));
         storage::local_set(OWNERS_FOUND_KEY, "");
         Some(entries)
     }

@@ -1,16 +1,20 @@
 //! Helps the user reach people who can't open a local link, by saving the app as a standalone HTML
 //! file or by entering the URL of a public copy.
 
-use kvorum_handout::Content;
+use kvorum_handout::{Content, INDEX_FILE, PackedFile, file_names, to_html};
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state};
 
 use crate::browser::download::{download, file_name, saved_status};
-use crate::browser::{handout, public_address};
+use crate::browser::handout::read_app_file;
+use crate::browser::{dev_server, public_address, task};
 use crate::model::link_scope::LinkBase;
 use crate::ui::widgets::events::{callback, field_value};
 
 const BYTES_PER_MEGABYTE: usize = 1_000_000;
+
+/// How many bytes to compress before yielding to the browser.
+const BYTES_PER_TASK: usize = 200_000;
 
 pub(crate) const PACKING: &str = "Preparing the file…";
 pub(crate) const PACKING_FAILED: &str =
@@ -136,10 +140,31 @@ pub(crate) fn address_field(base: &LinkBase, on_address: &Callback<()>) -> Optio
 }
 
 async fn pack_and_download(content: &Content) -> Packing {
-    let Some(html) = handout::pack(content).await else { return Packing::Failed };
+    let Some(html) = pack(content).await else { return Packing::Failed };
     let name = file_name(&content.title, "html");
     download(&name, &html);
 
     let megabytes = (html.len() + BYTES_PER_MEGABYTE / 2) / BYTES_PER_MEGABYTE;
     Packing::Saved { name, megabytes }
+}
+
+/// Builds the HTML of a handout that opens `content`. Returns `None` if one of the app's files
+/// can't be loaded.
+///
+/// This packs the files as they're served, so nothing that the user has stored ends up in them.
+pub(crate) async fn pack(content: &Content) -> Option<String> {
+    // The development server builds this file last.
+    dev_server::wait_for_file("#kvorum-go-host", || ()).await;
+    let index_html = String::from_utf8(read_app_file(&format!("./{INDEX_FILE}")).await?).ok()?;
+
+    let mut files = Vec::new();
+    for name in file_names(&index_html) {
+        let mut file = PackedFile::new(name);
+        for chunk in read_app_file(&format!("./{name}")).await?.chunks(BYTES_PER_TASK) {
+            file.write(chunk);
+            task::yield_to_browser().await;
+        }
+        files.push(file);
+    }
+    Some(to_html(files, content))
 }

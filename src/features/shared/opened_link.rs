@@ -2,7 +2,7 @@
 //!
 //! A shared link carries its content in the fragment, after a marker that says what kind it is.
 
-use kvorum_course::{WALKTHROUGH_MARK, homework_in};
+use kvorum_course::{ASSIGNMENT_MARK, WALKTHROUGH_MARK, homework_in};
 use kvorum_playground::RUN_MARK;
 use kvorum_trace::TRACE_MARK;
 
@@ -19,6 +19,13 @@ pub(crate) fn asks_for_content() -> bool {
         || homework().is_some()
         || dom::exists(handout::CONTENT_LINK)
         || has_content_parameter(&url::query())
+}
+
+/// Whether this is a handout that opens an example, such as a run, a walkthrough, or a blackboard,
+/// rather than an assignment or a new cluster.
+pub(crate) fn is_example_handout() -> bool {
+    let is_example = |link: String| !link.is_empty() && !link.contains(ASSIGNMENT_MARK);
+    dom::exists(handout::CONTENT_LINK) || handout::start_link().is_some_and(is_example)
 }
 
 /// Returns the URL's fragment if it contains a run or a trace.

@@ -302,8 +302,8 @@ impl AppState {
         }
 
         if exercise_id.is_some() {
-            self.emit(Effect::ReadRecord);
             self.run_guide_request(GuideRequest::Leave);
+            self.recall_record();
             self.open_editor();
         }
     }

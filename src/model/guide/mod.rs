@@ -298,7 +298,7 @@ impl AppState {
     fn enter_challenge(&mut self, attempt: Attempt) {
         self.activity = Activity::challenge(attempt);
         self.save_help();
-        self.emit(Effect::ReadRecord);
+        self.recall_record();
     }
 
     /// Leaves the previous student's lesson or challenge, and forgets what this tab knows of it.
@@ -430,7 +430,7 @@ impl AppState {
         let lesson =
             ActiveLesson { player, quiz, shows_summary: false, is_assigned: false, is_built_in };
         self.activity = Activity::Lesson(Box::new(lesson));
-        self.emit(Effect::ReadRecord);
+        self.recall_record();
         if self.is_board_walkthrough() {
             self.change_main_view(MainViewMessage::View(ViewMode::Logs));
         }

@@ -4,17 +4,23 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvorum_course::RecordStorage;
+use kvorum_course::{RecordStorage, Records};
 
 /// Clones belong to the same tab.
 #[derive(Clone, Default)]
-pub(super) struct TabStorage {
+pub(crate) struct TabStorage {
     shared: Rc<RefCell<BTreeMap<String, String>>>,
     student: Rc<RefCell<Option<String>>>,
     tab_count: Rc<Cell<u64>>,
+    pub(super) is_full: Rc<Cell<bool>>,
 }
 
 impl TabStorage {
+    pub(crate) fn opener(&self) -> Rc<dyn Fn() -> Records> {
+        let storage = self.clone();
+        Rc::new(move || Records::new(Box::new(storage.clone())))
+    }
+
     /// The storage of a new tab in the same browser.
     pub(super) fn new_tab(&self) -> Self {
         self.tab_count.update(|count| count + 1);
@@ -38,6 +44,9 @@ impl RecordStorage for TabStorage {
     }
 
     fn set(&self, key: &str, value: &str) -> bool {
+        if self.is_full.get() {
+            return false;
+        }
         self.shared.borrow_mut().insert(key.to_string(), value.to_string());
         true
     }

@@ -17,7 +17,7 @@ mod lecture;
 mod lesson_urls;
 mod lessons;
 mod live_run;
-mod local_storage;
+pub(super) mod local_storage;
 mod log_files;
 mod log_table_visibility;
 mod panels;

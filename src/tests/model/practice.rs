@@ -1,13 +1,12 @@
 //! Practice mode together with the cluster that it covers, reloads, and homework.
 
-use kvorum_course::RecordUpdate;
+use kvorum_course::AssignedSet;
 use kvorum_playground::view::MessageContent;
 use kvorum_playground::{Exportable, Input};
 use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
 use super::{action, run_state};
-use crate::model::Effect;
 use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::features::practice::state::review::{Review, Reviewer};
 use crate::model::features::practice::state::round::Round;
@@ -26,11 +25,11 @@ fn round(world: &World) -> Round {
     world.state.practice.round.as_deref().expect("a round").clone()
 }
 
-/// Enters the correct answer and checks it. Returns the effects of the check.
-fn solve(world: &mut World) -> Vec<Effect> {
+/// Enters the correct answer and checks it.
+fn solve(world: &mut World) {
     let key = round(world).attempt.expect("a problem").problem.key().clone();
     world.send(PracticeEvent::Edit(key));
-    world.state.update(PracticeEvent::Check.into())
+    world.send(PracticeEvent::Check);
 }
 
 #[test]
@@ -114,34 +113,32 @@ fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
 
 #[test]
 fn homework_saves_only_the_first_check_and_resumes_after_the_saved_responses() {
-    let set = ProblemSet::new(Kinds::MIXED, 2, 7).expect("a set");
-    let saved = |effects: Vec<Effect>| {
-        effects.into_iter().find_map(|effect| match effect {
-            Effect::UpdateRecord(update) => match *update {
-                RecordUpdate::Responded { position, response, .. } => Some((position, response)),
-                _ => None,
-            },
-            _ => None,
-        })
-    };
+    let set = AssignedSet::new(Kinds::MIXED, 2, "Week 3").expect("a set");
+    let saved = |world: &World| world.state.record().attempts(&set).remove(0);
 
     let mut world = open("");
-    world.send(PracticeEvent::OpenHomework(set, Vec::new()));
+    world.send(StudentEvent::StartAttempt(set.clone()));
 
     // Checking without an answer saves nothing.
-    assert_eq!(saved(world.state.update(PracticeEvent::Check.into())), None);
+    world.send(PracticeEvent::Check);
+    assert_eq!(saved(&world).responses, []);
 
     // The first answer is saved, but a second check isn't.
-    let (position, first) = saved(solve(&mut world)).expect("a saved response");
-    assert_eq!((position, saved(solve(&mut world))), (0, None));
+    solve(&mut world);
+    assert!(matches!(saved(&world).responses[..], [Some(_)]));
+    let after_first_check = world.state.record();
+    solve(&mut world);
+    assert_eq!(world.state.record(), after_first_check);
 
     // A similar problem doesn't count toward the set.
     world.send(PracticeEvent::TrySimilar);
     assert_eq!((round(&world).session.number(), round(&world).session.total()), (1, 2));
 
     // With the first response saved, the homework resumes at the second problem.
-    world.send(PracticeEvent::OpenHomework(set, vec![Some(first)]));
-    assert_eq!(saved(solve(&mut world)).map(|(position, _)| position), Some(1));
+    let attempt = saved(&world);
+    world.send(PracticeEvent::OpenHomework(attempt.variant(), attempt.responses));
+    solve(&mut world);
+    assert!(matches!(saved(&world).responses[..], [Some(_), Some(_)]));
     world.send(PracticeEvent::Next);
     assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
 
@@ -179,25 +176,18 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
     let attempted = |world: &World| {
         world.state.practice.progress.as_ref().expect("loaded results").tally(Kind::Vote).attempted
     };
-    let answer_in = |world: &mut World| {
-        let key = round(world).attempt.expect("a problem").problem.key().clone();
-        world.send(PracticeEvent::Edit(key));
-        world.send(PracticeEvent::Check);
-    };
 
     let mut world = open("?practice=vote");
-    answer_in(&mut world);
+    solve(&mut world);
     let mut other_tab = World::new_tab(&world.record_storage);
     other_tab.settle();
     other_tab.send(PracticeEvent::Open(Link::Study(Kind::Safe.into())));
     assert_eq!((attempted(&world), attempted(&other_tab)), (1, 1));
 
     // The other tab still has the old result when it saves a new one.
-    world.records.delete();
-    let previous = world.records.current();
-    world.send(StudentEvent::Changed { previous });
-    answer_in(&mut other_tab);
-    other_tab.send_record();
+    world.send(StudentEvent::DeleteWork);
+    solve(&mut other_tab);
+    other_tab.send(StudentEvent::StorageChanged);
     assert_eq!((attempted(&world), attempted(&other_tab)), (0, 0));
 
     world.reload();

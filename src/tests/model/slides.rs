@@ -289,6 +289,7 @@ fn a_hidden_slide_stands_still_and_needs_no_timers() {
 fn a_slide_ignores_and_keeps_what_the_viewer_has_stored() {
     let query = "?embed=slide&lesson=safety&to=3";
     let mut startup = StartupContext {
+        open_records: Some(Rc::new(|| panic!("the slide has opened the viewer's record"))),
         query: query.into(),
         saves_runs: true,
         has_deferred: true,
@@ -302,9 +303,7 @@ fn a_slide_ignores_and_keeps_what_the_viewer_has_stored() {
     assert_eq!(state.caption().unwrap().id.as_str(), "safety");
     (0..9).for_each(|_| effects.extend(state.update(Next.into())));
 
-    let is_storage = |effect: &Effect| {
-        matches!(effect, Effect::Store(..) | Effect::UpdateRecord(_) | Effect::OpenStorage(_))
-    };
+    let is_storage = |effect: &Effect| matches!(effect, Effect::Store(..) | Effect::OpenStorage(_));
     assert!(!effects.iter().any(is_storage));
 }
 

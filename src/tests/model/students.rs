@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kvorum_course::{
-    AssignedSet, ChallengeView, EXERCISES, ExerciseProgram, Help, Record, Records, SignIn,
-    SignInQuestion, SubmittedWork,
+    AssignedSet, ChallengeView, EXERCISES, ExerciseProgram, Help, Record, RecordUpdate, Records,
+    SignIn, SignInQuestion, SubmittedWork,
 };
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::{Input, Program, Speed};
@@ -19,13 +19,13 @@ use super::action;
 use super::local_storage::TabStorage;
 use super::world::World;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
+use crate::model::Event;
 use crate::model::features::editor::EditorEvent;
 use crate::model::features::practice::state::PracticeEvent;
 use crate::model::features::student::StudentEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
-use crate::model::run::saving::StorageEvent;
 
 const CHALLENGE: &str = "quiet-election";
 const CHALLENGE_HINTS: usize = 2;
@@ -93,7 +93,7 @@ fn watching_the_solution_and_reloading_does_not_solve_a_challenge() {
     let view = challenge(&tab).expect("the challenge");
     assert!(view.grade.solved.is_some() && view.was_shown);
     assert_eq!(view.solved, None);
-    assert_eq!(tab.records.current().answers(), []);
+    assert_eq!(tab.state.record().answers(), []);
 }
 
 #[test]
@@ -108,29 +108,21 @@ fn hints_still_count_after_leaving_the_challenge() {
     solve(&mut tab, "transfer n2");
 
     assert_eq!(challenge(&tab).map(|view| view.hints), Some(2));
-    assert_eq!(tab.records.current().answers()[0].hints, 2);
+    assert_eq!(tab.state.record().answers()[0].hints, 2);
 }
 
-/// Signs in as the dialogs do, and answers their questions truthfully for a student who has these
-/// spellings of their name.
-fn sign_in(tab: &mut World, mut request: SignIn, spellings: &[&str]) {
-    let previous = tab.records.current();
-    let has_changed = loop {
-        let question = match tab.records.sign_in(&request) {
-            Ok(has_changed) => break has_changed,
-            Err(question) => question,
-        };
-        let owner = match &question {
+/// Signs in, and answers the app's questions truthfully for a student who has these spellings of
+/// their name.
+pub(super) fn sign_in(tab: &mut World, mut request: SignIn, spellings: &[&str]) {
+    let previous = tab.state.record();
+    loop {
+        tab.send(StudentEvent::SignIn(Box::new(request.clone())));
+        let Some(question) = &tab.state.student.question else { break };
+        let owner = match question {
             SignInQuestion::SameStudent { other, .. } => other,
             _ => previous.name(),
         };
-        request = request.with_answer(&question, spellings.contains(&owner));
-    };
-
-    if has_changed {
-        tab.send(StudentEvent::Changed { previous });
-    } else {
-        tab.send_record();
+        request = request.with_answer(question, spellings.contains(&owner));
     }
     tab.settle();
 }
@@ -170,16 +162,40 @@ fn the_next_student_can_go_back_only_to_a_run_that_was_not_made_for_a_task() {
 fn deleting_a_students_work_deletes_the_runs_of_their_tasks_and_no_others() {
     let mut tab = tab_after_solving_and_leaving();
 
-    let previous = tab.records.current();
-    tab.records.delete();
-    let runs = tab.records.abandoned_runs(&previous);
-    tab.send(StudentEvent::Changed { previous });
-    tab.send(StorageEvent::Delete(runs));
+    tab.send(StudentEvent::DeleteWork);
     tab.settle();
     reload(&mut tab);
 
     let is_saved = |action: &str| tab.database.values().any(|run| run.text.contains(action));
     assert!(is_saved("kill n4") && !is_saved("transfer n2"));
+}
+
+#[test]
+fn deleting_a_students_work_closes_the_task_in_their_other_tab() {
+    let mut tab = tab_after_solving_and_leaving();
+    let mut other_tab = open_tab(&tab.record_storage);
+    open_challenge(&mut other_tab);
+
+    tab.send(StudentEvent::DeleteWork);
+    other_tab.send(StudentEvent::StorageChanged);
+
+    assert!(challenge(&other_tab).is_none());
+    assert!(!other_tab.state.record().has_work());
+}
+
+#[test]
+fn full_storage_is_reported_once_and_the_work_stays_in_the_tab() {
+    let mut tab = open_tab(&TabStorage::default());
+    open_challenge(&mut tab);
+    tab.record_storage.is_full.set(true);
+
+    tab.send(GuideRequest::Hint);
+    assert!(tab.state.notice().is_some_and(|it| it.text.starts_with("Browser storage is full")));
+
+    tab.send(Event::Dismiss);
+    solve(&mut tab, "transfer n2");
+    assert!(tab.state.notice().is_none());
+    assert_eq!(tab.state.record().answers()[0].hints, 1);
 }
 
 /// A student's work on the exercise.
@@ -369,7 +385,7 @@ impl SharedBrowser {
 
 /// Saves a progress file, and checks that the student could hand it in from another browser.
 fn save_file(tab: &mut World, student: &mut Student) {
-    let file = Record::parse(&tab.records.current().to_text()).expect("a record");
+    let file = Record::parse(&tab.state.record().to_text()).expect("a record");
 
     let mut elsewhere = Records::new(Box::new(TabStorage::default()));
     elsewhere.sign_in(&SignIn::load_file(file.clone())).expect("no question");
@@ -420,11 +436,10 @@ fn work_on_challenge(tab: &mut World, student: &mut Student, choice: u64) {
 /// Answers the problem that's open in this tab, or else the next one in the student's attempt.
 fn answer_problem(tab: &mut World, student: &mut Student) {
     if !tab.state.practice.is_open() || tab.state.practice.attempt().is_none() {
-        if tab.records.current().attempts(&set()).is_empty() {
-            tab.records.change(|record| drop(record.start_attempt(set(), 7)));
+        match tab.state.record().attempts(&set()).pop() {
+            Some(it) => tab.send(PracticeEvent::OpenHomework(it.variant(), it.responses)),
+            None => tab.send(StudentEvent::StartAttempt(set())),
         }
-        let attempt = tab.records.current().attempts(&set()).remove(0);
-        tab.send(PracticeEvent::OpenHomework(attempt.variant(), attempt.responses));
     }
 
     let Some(round) = tab.state.practice.round.as_deref() else { panic!("no set is open") };
@@ -437,13 +452,17 @@ fn answer_problem(tab: &mut World, student: &mut Student) {
     }
 }
 
-/// Does what the editor does, which isn't part of the model.
+fn update(tab: &mut World, update: RecordUpdate) {
+    tab.send(StudentEvent::Update(Box::new(update)));
+}
+
+/// Sends the events that the editor sends.
 fn work_on_exercise(tab: &mut World, student: &mut Student, number: u64) {
     let exercise = &EXERCISES[0];
-    assert_eq!(tab.records.current().program(exercise), student.programs.in_editor.as_deref());
+    assert_eq!(tab.state.record().program(exercise), student.programs.in_editor.as_deref());
 
     if number.is_multiple_of(5) {
-        tab.records.change(|record| record.progress.watch(&exercise.slug()));
+        update(tab, RecordUpdate::TookHelp(exercise.slug(), Help { hints: 0, has_watched: true }));
         student.has_viewed_program = true;
         return;
     }
@@ -462,13 +481,11 @@ fn work_on_exercise(tab: &mut World, student: &mut Student, number: u64) {
     // The student runs the tests, and then opens *Hand in…* whatever the result was.
     let passes = number.is_multiple_of(3);
     let program = ExerciseProgram { exercise, source };
-    tab.records.change(|record| {
-        record.save_program(exercise, &text);
-        if passes {
-            record.pass_exercise(&program);
-        }
-        record.submit_program(&program);
-    });
+    update(tab, RecordUpdate::EditedProgram(exercise, text.clone()));
+    if passes {
+        update(tab, RecordUpdate::PassedExercise(program.clone()));
+    }
+    update(tab, RecordUpdate::SubmittedProgram(program));
 
     let programs = &mut student.programs;
     if passes || !programs.has_passed {

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use kvorum_course::Records;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Program};
 use kvorum_server_protocol::FromPage;
@@ -15,7 +14,6 @@ use super::server::Server;
 use crate::model::event::Visibility;
 use crate::model::features::editor::EditorEvent;
 use crate::model::features::programs::ProgramEvent;
-use crate::model::features::student::StudentEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::server::ServerEvent;
 use crate::model::startup::{Role, StartupContext, StorageKey, has_content_parameter};
@@ -44,7 +42,6 @@ pub(super) struct World {
     pub(super) startup: StartupContext,
     stored: BTreeMap<StorageKey, String>,
     pub(super) record_storage: TabStorage,
-    pub(super) records: Records,
     pub(super) database: BTreeMap<String, Rc<StoredRun>>,
     backup: Vec<Rc<StoredRun>>,
     pub(super) server: Option<Server>,
@@ -102,6 +99,7 @@ impl World {
             query: query.into(),
             role,
             saves_runs: true,
+            open_records: Some(record_storage.opener()),
             random,
             ..StartupContext::default()
         };
@@ -109,7 +107,6 @@ impl World {
             state: AppState::new(startup.clone()),
             startup,
             stored: BTreeMap::new(),
-            records: Records::new(Box::new(record_storage.clone())),
             record_storage,
             database: BTreeMap::new(),
             backup: Vec::new(),
@@ -129,7 +126,6 @@ impl World {
         startup.asks_for_content = has_content_parameter(&startup.query) || startup.link.is_some();
         startup.has_deferred = !startup.can_start_without_deferred();
         self.now_ms = 0.0;
-        self.records = Records::new(Box::new(self.record_storage.clone()));
         self.state = AppState::new(startup.clone());
         if !self.startup.has_deferred {
             self.later(Part::Network, Task::Send(Event::Deferred { is_loaded: true }));
@@ -164,23 +160,12 @@ impl World {
         }
     }
 
-    pub(super) fn send_record(&mut self) {
-        let record = self.records.current();
-        self.send(StudentEvent::Read(record));
-    }
-
     /// Returns the effects of the events that the browser sends at once.
     fn perform(&mut self, effect: Effect) -> Vec<Effect> {
         match effect {
             Effect::Store(key, Some(value)) => drop(self.stored.insert(key, value)),
             Effect::Store(key, None) => drop(self.stored.remove(&key)),
             Effect::ReplaceQuery(query) => self.startup.query = query,
-            Effect::ReadRecord => {
-                return self.state.update(StudentEvent::Read(self.records.current()).into());
-            }
-            Effect::UpdateRecord(update) => {
-                self.records.change(|record| record.apply(*update));
-            }
             Effect::OpenStorage(lookup) => self.later(Part::Database, Task::OpenDatabase(lookup)),
             Effect::Save(run) => self.later(Part::Database, Task::Write(run)),
             Effect::DeleteSavedRuns(lineages) => self.later(Part::Database, Task::Delete(lineages)),

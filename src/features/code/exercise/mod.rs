@@ -3,7 +3,9 @@
 
 mod view;
 
-use kvorum_course::{Exercise, ExerciseFailure, ExerciseProgram, Help, Stopwatch, Verdict};
+use kvorum_course::{
+    Exercise, ExerciseFailure, ExerciseProgram, Help, RecordUpdate, Stopwatch, Verdict,
+};
 use kvorum_playground::{Input, Speed};
 use kvorum_render::format::address::StartOptions;
 use kvorum_sim::program::Source;
@@ -184,7 +186,7 @@ impl ExerciseState {
         } else {
             self.leave_replay_speed(&props.session);
             if !is_comparing_solution {
-                student::change(&props.session, |record| record.pass_exercise(program));
+                student::update(&props.session, RecordUpdate::PassedExercise(program.clone()));
                 self.load_passed_exercises(props);
             }
         }
@@ -220,7 +222,7 @@ impl ExerciseState {
     fn show_hint(&mut self, props: &Props) {
         self.hints_taken = self.exercise.hints.len().min(self.hints_taken + 1);
         let help = Help { hints: self.hints_taken, ..Help::default() };
-        student::change(&props.session, |record| record.add_help(&self.exercise.slug(), help));
+        student::update(&props.session, RecordUpdate::TookHelp(self.exercise.slug(), help));
         dom::scroll_to_after_render(".workbench-task .hints p:last-child");
     }
 
@@ -232,7 +234,8 @@ impl ExerciseState {
         if self.is_passed() {
             self.own_program = (text != solution).then(|| text.to_string());
         } else {
-            student::change(&props.session, |record| record.progress.watch(&self.exercise.slug()));
+            let help = Help { has_watched: true, ..Help::default() };
+            student::update(&props.session, RecordUpdate::TookHelp(self.exercise.slug(), help));
             self.keep_version(text);
         }
 
@@ -272,9 +275,8 @@ impl ExerciseState {
     /// only an earlier version has passed, that one is offered instead.
     fn hand_in(&self, in_editor: ExerciseProgram, props: &Props) {
         let source = self.own_program.as_deref().map_or(in_editor.source, Source::new);
-        student::change(&props.session, |record| {
-            record.submit_program(&ExerciseProgram { exercise: self.exercise, source });
-        });
+        let program = ExerciseProgram { exercise: self.exercise, source };
+        student::update(&props.session, RecordUpdate::SubmittedProgram(program));
         props.session.send(GuideRequest::SubmitHomework);
     }
 
@@ -300,7 +302,7 @@ impl ExerciseState {
             && !self.is_passed()
         {
             let slug = self.exercise.slug();
-            student::change(&props.session, |record| record.progress.work(&slug, seconds));
+            student::update(&props.session, RecordUpdate::SpentSeconds(slug, seconds));
         }
     }
 
@@ -316,7 +318,7 @@ impl ExerciseState {
         let program = self.own_program.as_deref().unwrap_or(editor_text);
         let stored = record.program(exercise).map(String::from);
         let is_saved = self.versions.save(stored, program, || {
-            student::change(&props.session, |record| record.save_program(exercise, program))
+            student::update(&props.session, RecordUpdate::EditedProgram(exercise, program.into()))
         });
 
         // A record that the storage rejected stays in memory, where this is now the latest version.
@@ -339,7 +341,7 @@ impl VersionList for OtherVersions {
     }
 
     fn write(&self, list: &[String]) -> bool {
-        student::change(&self.session, |record| record.set_other_versions(self.exercise, list))
+        student::update(&self.session, RecordUpdate::KeptVersions(self.exercise, list.to_vec()))
     }
 }
 

@@ -50,18 +50,7 @@ impl Guide {
     /// Brings the panel's content up to date with the app's state, and saves any new progress.
     pub(crate) fn refresh(&mut self) {
         let previous = self.content.take();
-        let state = self.session.state();
-        self.content = match &state.activity {
-            Activity::Free { .. } => None,
-            Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
-            Activity::Lesson(lesson) => state.caption().map(|caption| {
-                self.refresh_lesson(caption, lesson.shows_summary, previous.as_ref())
-            }),
-            Activity::Challenge(challenge) => {
-                Some(self.refresh_challenge(challenge, previous.as_ref()))
-            }
-            Activity::Recording(_) => state.recording().map(GuideContent::Recording),
-        };
+        self.content = self.next_content(previous.as_ref());
 
         // A question replaces the “Next” button, so move the focus to the answers.
         let is_new_question = is_asking(self.content.as_ref()) && !is_asking(previous.as_ref());
@@ -69,7 +58,28 @@ impl Guide {
             focus::set_when_rendered(".answers");
         }
 
-        self.switch_view_for_step(state.playground.run_id());
+        self.switch_view_for_step(self.session.playground().run_id());
+    }
+
+    /// Saving progress is an event, so this lets go of the app's state first.
+    fn next_content(&self, previous: Option<&GuideContent>) -> Option<GuideContent> {
+        let state = self.session.state();
+        match &state.activity {
+            Activity::Free { .. } => None,
+            Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
+            Activity::Lesson(lesson) => {
+                let shows_summary = lesson.shows_summary;
+                let caption = state.caption()?;
+                drop(state);
+                Some(self.refresh_lesson(caption, shows_summary, previous))
+            }
+            Activity::Challenge(challenge) => {
+                let view = challenge.view.clone();
+                drop(state);
+                Some(self.refresh_challenge(view, previous))
+            }
+            Activity::Recording(_) => state.recording().map(GuideContent::Recording),
+        }
     }
 
     /// Whether the current lesson step is about the clients' history.

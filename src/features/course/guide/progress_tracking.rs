@@ -2,14 +2,13 @@
 //!
 //! The guide is refreshed often, so it compares with its previous content to find out what's new.
 
-use kvorum_course::{Caption, Entry, Slug, Stopwatch, is_story};
+use kvorum_course::{Caption, ChallengeView, Entry, RecordUpdate, Slug, Stopwatch, is_story};
 use kvorum_playground::view::Subject;
 
 use crate::browser::clock;
 use crate::features::course::guide::Guide;
 use crate::features::course::guide::content::{GuideContent, NextLinks, links_after};
 use crate::features::shared::student;
-use crate::model::guide::activity::ActiveChallenge;
 use crate::model::guide::is_lesson_finished;
 
 impl Guide {
@@ -32,9 +31,10 @@ impl Guide {
             _ => false,
         };
         if !is_unchanged {
-            student::change(&self.session, |record| {
-                record.progress.at_step(&caption.id, caption.number, is_finished);
-            });
+            let step = caption.number;
+            let update =
+                RecordUpdate::ReachedStep { lesson: caption.id.clone(), step, is_finished };
+            student::update(&self.session, update);
         }
 
         if !shows_summary || !is_finished {
@@ -69,10 +69,9 @@ impl Guide {
     #[inline(never)]
     pub(super) fn refresh_challenge(
         &self,
-        active: &ActiveChallenge,
+        view: ChallengeView,
         previous: Option<&GuideContent>,
     ) -> GuideContent {
-        let view = active.view.clone();
         let id = view.challenge.id();
         self.save_time_spent(id, previous);
 
@@ -101,7 +100,7 @@ impl Guide {
         let mut stopwatch = if was_working { self.stopwatch.get() } else { Stopwatch::default() };
 
         if let Some(seconds) = stopwatch.look(clock::now_ms()) {
-            student::change(&self.session, |record| record.progress.work(id, seconds));
+            student::update(&self.session, RecordUpdate::SpentSeconds(id.clone(), seconds));
         }
         self.stopwatch.set(stopwatch);
     }

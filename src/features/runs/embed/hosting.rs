@@ -5,10 +5,10 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, UseStateSetter, html};
 
 use crate::browser::download::download;
-use crate::browser::{handout, public_address};
+use crate::browser::public_address;
 use crate::features::runs::embed::frame::{APP_FILE, SCRIPT_FILE};
 use crate::features::runs::rows::saved_as_status;
-use crate::features::shared::hand_out::{PACKING, PACKING_FAILED, address_field};
+use crate::features::shared::hand_out::{PACKING, PACKING_FAILED, address_field, pack};
 use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::events::callback;
@@ -84,7 +84,7 @@ pub(super) fn files(needs_script: bool, status: &UseStateSetter<String>) -> Html
 /// Saves a standalone file that opens nothing by itself, so that it serves every embed.
 async fn save_app(status: UseStateSetter<String>) {
     status.set(PACKING.to_string());
-    let Some(html) = handout::pack(&Content::default()).await else {
+    let Some(html) = pack(&Content::default()).await else {
         return status.set(PACKING_FAILED.to_string());
     };
 

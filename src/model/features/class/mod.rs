@@ -1,7 +1,7 @@
 //! Tabs that mirror another tab: the participants in a class, and a teacher's second window.
 //!
 //! The host's side of a class is in [`server`](crate::model::server), because the host runs the
-//! server's cluster. The teacher's side of a second window is in `model/features/second_window/state.rs`.
+//! server's cluster. The teacher's side of a second window is in `second_window/`.
 
 pub(crate) mod participant;
 mod subject;

@@ -38,6 +38,21 @@ pub(crate) struct ObservedCluster {
     pub(crate) system: System,
 }
 
+impl ObservedCluster {
+    /// Suggests a first request, if Kvorum reaches the cluster through its API.
+    pub(crate) fn invitation(&self) -> Option<&'static str> {
+        match self.system {
+            System::Endpoints => {
+                Some("Try getting a key. Kvorum has read-only access to this cluster.")
+            }
+            System::WritableEndpoints => {
+                Some("Set or get a key. Your request will go to the real cluster.")
+            }
+            System::Etcd | System::Program | System::Logs => None,
+        }
+    }
+}
+
 pub(crate) enum ObservedEvent {
     /// Shows a recording from a file. If it violates a property, it opens at the violation.
     Recording(Box<Observation>),

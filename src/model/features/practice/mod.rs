@@ -45,7 +45,7 @@ impl AppState {
         if let Some(saved) = self.startup.stored(StorageKey::Practice) {
             let has_restored_view = self.practice.restore(saved, reloaded_query);
             if has_restored_view {
-                self.emit(Effect::ReadRecord);
+                self.recall_record();
                 return;
             }
         }
@@ -70,11 +70,6 @@ impl AppState {
 
         let mut practice = Practice::default();
         practice.restore(saved, Some(&self.startup.query)) && practice.is_open()
-    }
-
-    /// Opens a link whose problems adapt to the student's results, now that those are known.
-    pub(in crate::model) fn open_practice_link(&mut self, link: Link) {
-        self.run_practice_event(PracticeEvent::Open(link));
     }
 
     /// Discards the previous student's set. The focus stays in the dialog that they were changed in.
@@ -103,20 +98,19 @@ impl AppState {
         }
     }
 
-    /// Handles a practice event, and asks for the student's record whenever practice opens.
-    fn update_practice(&mut self, mut event: PracticeEvent) {
-        if let PracticeEvent::Open(link) = &mut event {
+    /// Handles a practice event. Problems adapt to the student's results, so this reads their
+    /// record whenever practice opens.
+    fn update_practice(&mut self, event: PracticeEvent) {
+        let opens_link = matches!(event, PracticeEvent::Open(_));
+        if opens_link || !self.practice.is_open() {
+            self.recall_record();
+        }
+        if opens_link {
             self.notice = None;
-            // The menu stands in for the link until the record arrives, which is before the next
-            // frame.
-            self.student.pending_practice = Some(std::mem::replace(link, Link::Menu));
+            // The menu stays if the link's problems can't be opened.
+            self.run_practice_event(PracticeEvent::Open(Link::Menu));
         }
-
-        let needs_record = !self.practice.is_open() || self.student.pending_practice.is_some();
         self.run_practice_event(event);
-        if needs_record {
-            self.emit(Effect::ReadRecord);
-        }
     }
 
     /// Passes an event to the practice state, carries out the requests that it returns, and saves

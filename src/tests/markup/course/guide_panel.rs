@@ -64,7 +64,7 @@ async fn render_lesson(session: &Session) -> String {
 
 #[tokio::test]
 async fn killing_a_node_interrupts_a_lesson_until_it_is_resumed() {
-    let (session, _) = open("?lesson=leader-lost&speed=2000");
+    let session = open("?lesson=leader-lost&speed=2000");
     play_until_paused(&session);
 
     kill(&session, 1);
@@ -81,7 +81,7 @@ async fn killing_a_node_interrupts_a_lesson_until_it_is_resumed() {
 
 #[tokio::test]
 async fn leaving_an_interrupted_lesson_keeps_the_users_change() {
-    let (session, _) = open("?lesson=log-repair&step=5&speed=2000");
+    let session = open("?lesson=log-repair&step=5&speed=2000");
     play_until_paused(&session);
     session.send(GuideRequest::Answer(None));
     play_until_paused(&session);
@@ -98,7 +98,7 @@ async fn leaving_an_interrupted_lesson_keeps_the_users_change() {
 
 #[tokio::test]
 async fn feedback_follows_the_wrong_choice_and_precedes_the_right_one() {
-    let (session, _) = open("?lesson=transactions&step=9&speed=2000");
+    let session = open("?lesson=transactions&step=9&speed=2000");
     play_until_paused(&session);
 
     session.send(GuideRequest::Answer(Some(0)));
@@ -111,7 +111,7 @@ async fn feedback_follows_the_wrong_choice_and_precedes_the_right_one() {
 
 #[tokio::test]
 async fn a_solved_challenge_states_its_result_once() {
-    let (session, record) = open("?challenge=quiet-election&speed=2000");
+    let session = open("?challenge=quiet-election&speed=2000");
     session.send(Input::Console("transfer n2".into()));
     session.send(Input::Play);
     play_until_paused(&session);
@@ -120,7 +120,7 @@ async fn a_solved_challenge_states_its_result_once() {
         Activity::Challenge(challenge) => challenge.view.clone(),
         _ => panic!("no challenge is open"),
     };
-    let best = record.borrow().progress.challenges[view.challenge.id()];
+    let best = session.state().record().progress.challenges[view.challenge.id()];
     let content = GuideContent::Challenge(view, Some(best), NextLinks::default());
     let text = text_of(&render_panel(&session, content).await);
 

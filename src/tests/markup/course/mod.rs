@@ -3,40 +3,23 @@
 mod guide_panel;
 mod practice_screen;
 
-use std::cell::RefCell;
-use std::rc::Rc;
+use yew::{Html, LocalServerRenderer, Properties, component};
 
-use kvorum_course::Record;
-use yew::{Callback, Html, LocalServerRenderer, Properties, component};
-
-use crate::model::features::student::StudentEvent;
 use crate::model::startup::StartupContext;
-use crate::model::{AppState, Effect, Event};
+use crate::model::{AppState, Event};
+use crate::tests::model::local_storage::TabStorage;
 use crate::ui::session::Session;
 
-/// Starts the app with `query` in its URL, and returns it with the student's record. The effects
-/// that don't concern the record are ignored.
-fn open(query: &str) -> (Session, Rc<RefCell<Record>>) {
-    let startup =
-        StartupContext { query: query.into(), has_deferred: true, ..StartupContext::default() };
-    let session = Session::new(AppState::new(startup));
-    let record = Rc::new(RefCell::new(Record::default()));
-
-    let effect_handler = {
-        let session = session.clone();
-        let record = Rc::clone(&record);
-        Callback::from(move |effect| match effect {
-            Effect::ReadRecord => {
-                let current = Rc::new(record.borrow().clone());
-                session.send(StudentEvent::Read(current));
-            }
-            Effect::UpdateRecord(update) => record.borrow_mut().apply(*update),
-            _ => {}
-        })
-    };
-    session.set_effect_handler(Some(effect_handler));
+/// Starts the app with `query` in its URL. Its effects are ignored.
+fn open(query: &str) -> Session {
+    let session = Session::new(AppState::new(StartupContext {
+        query: query.into(),
+        has_deferred: true,
+        open_records: Some(TabStorage::default().opener()),
+        ..StartupContext::default()
+    }));
     session.send(Event::Start);
-    (session, record)
+    session
 }
 
 #[derive(Properties, PartialEq)]

@@ -11,7 +11,7 @@ use crate::ui::session::Session;
 /// Opens a set of two RequestVote problems, and returns the app with the first problem.
 fn open_vote_set() -> (Session, Problem) {
     let set = ProblemSet::new(Kind::Vote.into(), 2, 7).expect("a valid set");
-    let (session, _) = open(&Link::Set(set).to_query());
+    let session = open(&Link::Set(set).to_query());
     (session, Problem::generate(set.problem_ids()[0]).expect("a problem"))
 }
 
@@ -91,7 +91,7 @@ async fn the_steps_behind_a_correct_answer_start_out_folded() {
 #[tokio::test]
 async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() {
     // In this problem, the leader receives a reply from an earlier term.
-    let (session, _) = open("?practice=leader&problem=7-4242&generator=1");
+    let session = open("?practice=leader&problem=7-4242&generator=1");
     session.send(PracticeEvent::Check);
 
     session.send(PracticeEvent::Watch);

@@ -20,7 +20,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::challenge::grading::SolutionPoint;
 use crate::course_file::lesson::Slug;
+use crate::exercises::{Exercise, ExerciseProgram};
 use crate::homework::names::same_name_in_order;
+use crate::homework::practice::AssignedSet;
 use crate::homework::solutions::Solutions;
 use crate::homework::{MAX_FIELD_CHARS, SubmittedWork};
 use crate::lesson::quiz::QuizResults;
@@ -95,21 +97,34 @@ pub struct Help {
     pub has_watched: bool,
 }
 
-/// Something that a student did in a lesson, a challenge, or a practice set.
+/// Something that a student did in a lesson, a challenge, an exercise, or a practice set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecordUpdate {
     /// Started a lesson from its first step, which clears the answers to its questions.
     RestartedLesson(Slug),
+    ReachedStep {
+        lesson: Slug,
+        step: usize,
+        is_finished: bool,
+    },
     AnsweredQuiz(Slug, QuizResults),
+    SpentSeconds(Slug, u32),
     TookHelp(Slug, Help),
     SolvedChallenge(Box<SubmittedWork>, SolutionPoint),
-    /// Used the saved run with this lineage for a challenge or an exercise.
+    EditedProgram(&'static Exercise, String),
+    /// Changed which versions of their program are set aside.
+    KeptVersions(&'static Exercise, Vec<String>),
+    PassedExercise(ExerciseProgram),
+    SubmittedProgram(ExerciseProgram),
+    /// Used the saved run or draft with this lineage for a challenge or an exercise.
     WorkedOnRun(String),
     /// Checked the first answer to a practice problem.
     Practiced {
         problem: ProblemId,
         is_correct: bool,
     },
+    /// Started the attempt with this number at an assigned set.
+    StartedAttempt(AssignedSet, u32),
     /// Answered the problem at this position in their variant of an assigned set.
     Responded {
         variant: ProblemSet,
@@ -156,18 +171,29 @@ impl Record {
         self.add_former_name(&old_name);
     }
 
-    /// Records what the student did. Applying an update twice has no further effect.
+    /// Records what the student did.
     pub fn apply(&mut self, update: RecordUpdate) {
         match update {
             RecordUpdate::RestartedLesson(lesson) => {
                 self.quizzes.remove(&lesson);
             }
+            RecordUpdate::ReachedStep { lesson, step, is_finished } => {
+                self.progress.at_step(&lesson, step, is_finished);
+            }
             RecordUpdate::AnsweredQuiz(lesson, results) => self.add_quiz_results(&lesson, &results),
+            RecordUpdate::SpentSeconds(task, seconds) => self.progress.work(&task, seconds),
             RecordUpdate::TookHelp(task, help) => self.add_help(&task, help),
             RecordUpdate::SolvedChallenge(answer, solved) => self.add_solution(*answer, solved),
+            RecordUpdate::EditedProgram(exercise, text) => self.save_program(exercise, &text),
+            RecordUpdate::KeptVersions(exercise, list) => self.set_other_versions(exercise, &list),
+            RecordUpdate::PassedExercise(program) => self.pass_exercise(&program),
+            RecordUpdate::SubmittedProgram(program) => self.submit_program(&program),
             RecordUpdate::WorkedOnRun(lineage) => self.add_run(&lineage),
             RecordUpdate::Practiced { problem, is_correct } => {
                 self.practice.0.record(problem, is_correct);
+            }
+            RecordUpdate::StartedAttempt(set, number) => {
+                self.start_attempt(set, number);
             }
             RecordUpdate::Responded { variant, position, response } => {
                 self.responses.record(variant, position, response);

@@ -1,11 +1,11 @@
 //! The dialog that shows students their assignment, and the button that leads to its next part.
 
-use kvorum_course::{AssignedSet, Assignment, PracticeSubmission, Record, Slug};
+use kvorum_course::{Assignment, PracticeSubmission, Record, Slug};
 use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_memo};
 
 use crate::browser::download::is_sandboxed;
-use crate::browser::{random, storage};
+use crate::browser::storage;
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::use_name_field;
@@ -13,10 +13,11 @@ use crate::features::course::homework::student::part_row::{PartAction, PartKind,
 use crate::features::course::homework::student::stored::{
     assignment_links, first_valid_assignment,
 };
-use crate::features::shared::student::{change, record, use_results_of_other_tabs};
+use crate::features::shared::student::record;
 use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::features::practice::state::PracticeEvent;
 use crate::model::features::practice::state::review::Reviewer;
+use crate::model::features::student::StudentEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
@@ -34,7 +35,6 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let can_store = *use_memo((), |()| storage::is_local_writable());
-    use_results_of_other_tabs(&props.student.session);
 
     let session = &props.student.session;
     let assignment = Assignment::parse(&props.link).ok();
@@ -101,7 +101,10 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
             PartAction::StartAttempt(_) if record(session).name().is_empty() => {
                 name_field.ask_for_name("Enter your name before you start the practice set.");
             }
-            PartAction::StartAttempt(set) => start_attempt(session, set),
+            PartAction::StartAttempt(set) => {
+                close_now(session);
+                session.send(StudentEvent::StartAttempt(set));
+            }
             PartAction::ContinueAttempt(attempt) => open_attempt(session, attempt),
             PartAction::Review(attempt) => open_review(session, attempt, Reviewer::Student, 0),
         }
@@ -141,19 +144,6 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
 
 fn part_rows(assignment: &Assignment, record: &Record) -> Vec<PartRow> {
     assignment.parts.iter().filter_map(|part| PartRow::for_part(part, record)).collect()
-}
-
-/// Saves a new attempt at a practice set and opens it. The name and the attempt number select its
-/// problems.
-fn start_attempt(session: &Session, set: AssignedSet) {
-    // If attempts were numbered in order, a private window would get the same problems again.
-    let attempt_number = random::number() as u32;
-
-    let mut attempt = None;
-    change(session, |record| attempt = Some(record.start_attempt(set, attempt_number)));
-    if let Some(attempt) = attempt {
-        open_attempt(session, attempt);
-    }
 }
 
 /// Closes the dialog and shows an attempt on the Practice screen.

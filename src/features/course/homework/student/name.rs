@@ -1,8 +1,6 @@
 //! Says who is working, and lets them enter a name, change students, or correct their name.
 
-use std::rc::Rc;
-
-use kvorum_course::{Record, RecordId, Records, SignIn, SignInQuestion};
+use kvorum_course::{Record, RecordId, SignIn, SignInQuestion};
 use yew::{Html, MouseEvent, UseStateHandle, hook, html, use_state_eq};
 
 use crate::browser::focus;
@@ -10,8 +8,7 @@ use crate::features::course::homework::form::text_field;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::work::{as_practice_submission, submissions};
 use crate::features::shared::student;
-use crate::model::Event;
-use crate::model::startup::StorageKey;
+use crate::model::features::student::StudentEvent;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -88,41 +85,21 @@ impl NameField {
     /// Carries out `request`, or else asks the user about it and returns `false`.
     pub(crate) fn sign_in(&self, request: SignIn) -> bool {
         let session = &self.student.session;
-        let previous = student::record(session);
+        session.send(StudentEvent::SignIn(Box::new(request.clone())));
 
-        match student::with_records(session, |records| records.sign_in(&request)) {
-            Ok(has_changed) => {
-                self.report_student(has_changed.then_some(previous));
-                self.show(Form { has_loaded_file: request.file().is_some(), ..Form::default() });
-                true
-            }
-            Err(question) => {
-                self.form.set(Form { question: Some((question, request)), ..Form::default() });
-                move_focus(".homework-name [role=group]");
-                false
-            }
-        }
+        let question = session.state().student.question.clone();
+        let Some(question) = question else {
+            self.show(Form { has_loaded_file: request.file().is_some(), ..Form::default() });
+            return true;
+        };
+        self.form.set(Form { question: Some((question, request)), ..Form::default() });
+        move_focus(".homework-name [role=group]");
+        false
     }
 
     fn switch_to(&self, id: RecordId) {
-        let session = &self.student.session;
-        let previous = student::record(session);
-        student::with_records(session, |records| records.switch_to(id));
-
-        self.report_student(Some(previous));
+        self.student.session.send(StudentEvent::SwitchTo(id));
         self.show(Form::default());
-    }
-
-    /// Tells the model who is working now. `previous` is present if that's another student.
-    fn report_student(&self, previous: Option<Rc<Record>>) {
-        let session = &self.student.session;
-        match previous {
-            Some(previous) => student::send_change_of_student(session, previous),
-            None => student::send_record(session),
-        }
-
-        // A live class suggests the same name.
-        session.send(Event::Store(StorageKey::Name, student::record(session).name().to_string()));
     }
 
     /// Replaces the form. That removes the control that has the focus, so this also moves the focus.
@@ -206,7 +183,7 @@ impl NameField {
 
     /// Offers the other students who have used this browser.
     fn other_students(&self) -> Html {
-        let others = student::with_records(&self.student.session, Records::others);
+        let others = self.student.session.state().other_students();
         if others.is_empty() {
             return Html::default();
         }

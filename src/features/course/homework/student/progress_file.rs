@@ -1,6 +1,6 @@
 //! The dialog that saves, loads, and deletes the student's record.
 
-use kvorum_course::{Progress, Record, Records, SignIn};
+use kvorum_course::{Progress, Record, SignIn};
 use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
@@ -11,8 +11,7 @@ use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::use_name_field;
 use crate::features::programs::drafts::Draft;
 use crate::features::shared::student;
-use crate::model::Event;
-use crate::model::startup::StorageKey;
+use crate::model::features::student::StudentEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, toggle};
@@ -106,17 +105,14 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
 /// Deletes the student's record, along with the runs and drafts that it lists.
 fn delete_work(session: &Session) {
     let drafts = Draft::load_all(session);
-    let previous = student::record(session);
-    let lineages = student::with_records(session, |records| {
-        records.delete();
-        records.abandoned_runs(&previous)
-    });
-    for draft in drafts.iter().filter(|draft| lineages.contains(&draft.lineage)) {
-        draft.delete();
-    }
+    session.send(StudentEvent::DeleteWork);
 
-    student::send_deletion(session, previous);
-    session.send(Event::Store(StorageKey::Name, String::new()));
+    // A draft that's hidden now also belongs to another student.
+    for draft in drafts {
+        if draft.is_for_exercise && session.state().may_see_run(&draft.lineage) {
+            draft.delete();
+        }
+    }
 }
 
 fn delete_confirmation(
@@ -124,7 +120,7 @@ fn delete_confirmation(
     on_delete: Callback<MouseEvent>,
     on_keep: Callback<MouseEvent>,
 ) -> Html {
-    let copies = student::with_records(session, Records::copies);
+    let copies = session.state().record_copies();
     let earlier_names = copies.into_iter().map(|(_, name)| {
         html! {
             <p>

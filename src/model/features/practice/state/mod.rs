@@ -1,8 +1,8 @@
 //! Practice mode's state, and the function that updates it.
 //!
 //! [`Practice::update`] knows nothing about the cluster or the rest of the app. It returns
-//! [`Request`]s, which `model/features/practice/mod.rs` carries out. `round.rs` tracks the set that is
-//! being solved.
+//! [`Request`]s, which the parent module carries out. `round.rs` tracks the set that is being
+//! solved.
 
 pub(crate) mod review;
 pub(crate) mod round;
