@@ -2,6 +2,6 @@
 
 mod browser;
 #[cfg(not(target_arch = "wasm32"))]
-mod markup;
+pub(crate) mod markup;
 #[cfg(not(target_arch = "wasm32"))]
 mod model;

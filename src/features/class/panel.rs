@@ -23,6 +23,7 @@ use crate::model::server::ServerEvent;
 use crate::model::startup::StorageKey;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::stored_value::StoredValue;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send, menu_item};
@@ -221,9 +222,7 @@ fn Address(props: &AddressProps) -> Html {
         <>
             <div class="row">
                 <p class="class-address" translate="no">{ address }</p>
-                <button type="button" class="button" onclick={toggle(&shows_qr_code)}>
-                    { "Show QR code" }
-                </button>
+                { plain_button("button", "Show QR code", toggle(&shows_qr_code)) }
             </div>
             if LinkScope::of(address) == LinkScope::ThisComputer {
                 <p class="message-box" data-tone="warning">

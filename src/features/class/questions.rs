@@ -20,6 +20,7 @@ use crate::features::class::bar::is_open;
 use crate::ui::session::Session;
 use crate::ui::stored_document::StoredDocument;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::fields::{text_area, text_file_button};
 use crate::ui::widgets::other_versions::{VersionChoice, other_versions};
@@ -200,9 +201,7 @@ fn question_editor(
                         { "Save to a file" }
                     </button>
                     if let Some(on_undo_file) = on_undo_file {
-                        <button type="button" class="button" onclick={on_undo_file.reform(|_| ())}>
-                            { "Undo replacing" }
-                        </button>
+                        { plain_button("button", "Undo replacing", on_undo_file.reform(|_| ())) }
                     }
                 </div>
             </div>
@@ -350,9 +349,7 @@ pub(super) fn PollResults(props: &ResultsProps) -> Html {
                 >
                     { "Save results" }
                 </button>
-                <button type="button" class="button" onclick={on_delete_or_undo}>
-                    { delete_label }
-                </button>
+                { plain_button("button", delete_label, on_delete_or_undo) }
             </div>
         </div>
     }

@@ -9,6 +9,7 @@ use yew::{Callback, Html, component, html};
 use crate::features::code::examples;
 use crate::model::features::programs::ProgramEvent;
 use crate::ui::session::SessionProps;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::Dialog;
 
 #[component]
@@ -37,12 +38,8 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
                    your saved data, or the network." }
             </p>
             <div class="dialog-foot">
-                <button type="button" class="button" onclick={on_decline.reform(|_| ())}>
-                    { "Don't run it" }
-                </button>
-                <button type="button" class="button primary" onclick={on_accept}>
-                    { "Run the program" }
-                </button>
+                { plain_button("button", "Don't run it", on_decline.reform(|_| ())) }
+                { plain_button("button primary", "Run the program", on_accept) }
             </div>
         </Dialog>
     }

@@ -95,12 +95,3 @@ pub(super) fn note_paragraphs(notes: &[String]) -> Html {
     let texts = notes.iter().map(|text| with_section_signs(text));
     texts.map(|text| html! { <p dir="auto">{ formatted_text(&text) }</p> }).collect()
 }
-
-/// Renders a button that suggests what to do after a finished lesson or challenge.
-pub(super) fn onward_button(
-    class: &'static str,
-    label: &str,
-    onclick: Callback<MouseEvent>,
-) -> Html {
-    html! { <button type="button" {class} {onclick}>{ label }</button> }
-}

@@ -11,8 +11,7 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with, use_stat
 
 use crate::browser::{dom, focus};
 use crate::features::course::buttons::{
-    SECONDARY_CLASS, button, exit_button, glossary_button, notes_button, onward_button,
-    popover_button,
+    SECONDARY_CLASS, button, exit_button, glossary_button, notes_button, popover_button,
 };
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::{assignment_terms, is_solution_locked};
@@ -20,6 +19,7 @@ use crate::features::course::summary::{onward_buttons, takeaways};
 use crate::features::shared::student::student_label;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
 use crate::ui::widgets::text::marked_text::formatted_text;
@@ -347,6 +347,6 @@ fn solved_summary(view: &ChallengeView, solved: SolutionPoint, best: Option<Best
 /// Renders the *Hand in…* button, followed by the suggestions for what to do next.
 fn buttons_when_solved(Props { view, links, session, .. }: &Props) -> Html {
     let onclick = session.on_click(GuideRequest::SubmitHomework);
-    let hand_in = onward_button(SECONDARY_CLASS, "Hand in…", onclick);
+    let hand_in = plain_button(SECONDARY_CLASS, "Hand in…", onclick);
     onward_buttons(Some(hand_in), view.challenge.id(), *links, session)
 }

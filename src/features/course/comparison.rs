@@ -17,6 +17,7 @@ use crate::features::programs::program_loader::await_engine;
 use crate::model::guide::request::GuideRequest;
 use crate::model::notice::Notice;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{
     Dialog, PersistentDialogProps, close_callback, close_now, close_then_send,
 };
@@ -172,11 +173,7 @@ fn protocol_row(
 fn find_failure_button(weakness: &'static Weakness, session: &Session) -> Html {
     let onclick =
         close_then_send(session).reform(move |_| GuideRequest::FindCounterexample(weakness));
-    html! {
-        <button type="button" class="button" {onclick}>
-            { format!("Find {}", weakness.words) }
-        </button>
-    }
+    plain_button("button", &format!("Find {}", weakness.words), onclick)
 }
 
 /// Renders a result as a button that opens its run. A notice then repeats `title` and the result.

@@ -3,10 +3,11 @@
 use kvorum_course::{LECTURE_PLANS, LecturePlan};
 use yew::{Callback, Html, html};
 
-use crate::features::course::buttons::{PRIMARY_CLASS, onward_button};
+use crate::features::course::buttons::PRIMARY_CLASS;
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 
 /// Renders the *Lectures* section, which lists every plan.
 pub(super) fn lecture_plans(on_request: &Callback<GuideRequest>) -> Html {
@@ -52,5 +53,5 @@ pub(super) fn next_part_button(next: PlanPosition, session: &Session) -> Html {
         None => "Lecture".to_string(),
     };
     let label = format!("{prefix}: {}", next.title());
-    onward_button(PRIMARY_CLASS, &label, session.on_click(GuideRequest::BeginPart(next)))
+    plain_button(PRIMARY_CLASS, &label, session.on_click(GuideRequest::BeginPart(next)))
 }

@@ -3,10 +3,11 @@
 use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
-use crate::features::course::buttons::{SECONDARY_CLASS, onward_button};
+use crate::features::course::buttons::SECONDARY_CLASS;
 use crate::model::features::practice::state::PracticeEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::close_then_send;
 
 /// Renders the *Practice* button in the *Lessons* dialog.
@@ -27,5 +28,5 @@ pub(super) fn menu_button(session: &Session) -> Html {
 pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
     let lesson = Lesson::from_id(lesson_id)?;
     let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
-    Some(onward_button(SECONDARY_CLASS, "Solve problems", onclick))
+    Some(plain_button(SECONDARY_CLASS, "Solve problems", onclick))
 }

@@ -7,7 +7,6 @@ use yew::{Html, html};
 
 use crate::features::course::buttons::{
     PRIMARY_CLASS, SECONDARY_CLASS, SMALL_CLASS, back_button, exit_button, glossary_button,
-    onward_button,
 };
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::assignment_terms;
@@ -20,6 +19,7 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::GuideParts;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 
 /// The panel's content after a lesson's last step.
@@ -100,7 +100,7 @@ fn side_by_side_button(id: &str, session: &Session) -> Option<Html> {
     let rule = COUNTEREXAMPLES.iter().find(|run| run.rule.about().name == id)?.rule;
     let label =
         format!("Compare with the rule {}", if rule.on_by_default() { "on" } else { "off" });
-    Some(onward_button(SECONDARY_CLASS, &label, session.on_click(Shortcut::CompareRule(rule))))
+    Some(plain_button(SECONDARY_CLASS, &label, session.on_click(Shortcut::CompareRule(rule))))
 }
 
 /// If `id` is an incident's story, renders the link to the original report.
@@ -119,7 +119,7 @@ fn report_link(id: &str) -> Option<Html> {
 fn find_failure_button(id: &str, session: &Session) -> Option<Html> {
     let weakness = Protocol::named(id)?.weakness.as_ref()?;
     let onclick = session.on_click(GuideRequest::FindCounterexample(weakness));
-    Some(onward_button(SECONDARY_CLASS, &format!("Find {}", weakness.words), onclick))
+    Some(plain_button(SECONDARY_CLASS, &format!("Find {}", weakness.words), onclick))
 }
 
 /// Renders the buttons for what to do after the lesson or challenge `id`, starting with
@@ -145,7 +145,7 @@ pub(super) fn onward_buttons(
     html! {
         <div class="guide-buttons guide-onward">
             { related_button }
-            { onward_button("button onward play-freely", "Play freely", on_play_freely) }
+            { plain_button("button onward play-freely", "Play freely", on_play_freely) }
             if is_assigned {
                 <NextPartButton
                     finished_part={id.clone()}
@@ -162,7 +162,7 @@ pub(super) fn onward_buttons(
 
 /// Renders the button for what naturally comes next, if anything does.
 fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html> {
-    let button = |label, onclick| Some(onward_button(PRIMARY_CLASS, label, onclick));
+    let button = |label, onclick| Some(plain_button(PRIMARY_CLASS, label, onclick));
 
     if id.as_str() == kvorum_board::WALKTHROUGH_ID {
         button("Open the blackboard", session.on_click(BoardEvent::Open))
@@ -183,5 +183,5 @@ fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html
 /// Renders a button that starts a lesson or challenge. Its label is `kind`, followed by the title.
 fn start_button(class: &'static str, kind: &str, entry: &Entry, session: &Session) -> Html {
     let label = format!("{kind}: {}", entry.title());
-    onward_button(class, &label, session.on_click(GuideRequest::Begin(entry.id)))
+    plain_button(class, &label, session.on_click(GuideRequest::Begin(entry.id)))
 }

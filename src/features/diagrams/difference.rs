@@ -11,6 +11,7 @@ use yew::{Callback, Event, Html, Properties, component, html};
 
 use crate::model::layout::main_view::{ComparedNodes, MainViewMessage};
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::difference_table::difference_table;
 use crate::ui::widgets::events::{callback, field_value};
 
@@ -125,9 +126,7 @@ fn pin_buttons(
                 >
                     { "Go to pin" }
                 </button>
-                <button type="button" class="button" onclick={session.on_click(Input::Pin(false))}>
-                    { "Unpin" }
-                </button>
+                { plain_button("button", "Unpin", session.on_click(Input::Pin(false))) }
                 <span class="quiet">
                     { format!("Pinned: {} in branch {}", clock_text(pin.at), pin.branch) }
                 </span>
@@ -184,9 +183,7 @@ fn comparison(
             <div class={nodes.is_empty().then_some("empty-state")}>
                 <p role="status">{ status }</p>
                 if offers_play {
-                    <button type="button" class="button" onclick={session.on_click(Input::Play)}>
-                        { "Continue the run" }
-                    </button>
+                    { plain_button("button", "Continue the run", session.on_click(Input::Play)) }
                 }
             </div>
             if !nodes.is_empty() {

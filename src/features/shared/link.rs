@@ -8,7 +8,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::HtmlTextAreaElement;
 use yew::{
-    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, classes, component, html,
+    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, component, html,
     use_effect_with, use_node_ref, use_state,
 };
 
@@ -16,6 +16,7 @@ use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::{dom, public_address};
 use crate::features::shared::hand_out::HandOut;
 use crate::model::link_scope::LinkScope;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, status_line};
 use crate::ui::widgets::events::{callback, set_false, toggle};
 
@@ -127,16 +128,7 @@ pub(crate) fn copy_link_button(
     let onclick = callback((link.to_string(), field.clone()), move |(link, field), _| {
         copy_to_clipboard("link", link.clone(), field.clone(), status.clone());
     });
-
-    html! {
-        <button
-            type="button"
-            class={classes!("button", is_primary.then_some("primary"))}
-            {onclick}
-        >
-            { "Copy link" }
-        </button>
-    }
+    plain_button(button_class(is_primary), "Copy link", onclick)
 }
 
 /// Renders the button that downloads the link as a text file.
@@ -153,16 +145,11 @@ fn save_link_button(
                 "Saved the link as {file_name}. You can open this file in Kvorum."
             )));
         });
+    plain_button(button_class(is_primary), "Save as file", onclick)
+}
 
-    html! {
-        <button
-            type="button"
-            class={classes!("button", is_primary.then_some("primary"))}
-            {onclick}
-        >
-            { "Save as file" }
-        </button>
-    }
+fn button_class(is_primary: bool) -> &'static str {
+    if is_primary { "button primary" } else { "button" }
 }
 
 /// Renders the link's QR code, provided that a phone could open the link.
@@ -286,9 +273,7 @@ pub(crate) fn QrButton(props: &QrButtonProps) -> Html {
 
     html! {
         <>
-            <button type="button" class="button" onclick={toggle(&is_open)}>
-                { "Show QR code" }
-            </button>
+            { plain_button("button", "Show QR code", toggle(&is_open)) }
             if *is_open { <QrDialog link={props.link.clone()} on_close={set_false(&is_open)} /> }
         </>
     }

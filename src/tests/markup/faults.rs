@@ -1,19 +1,15 @@
 //! The *Faults* drawer.
 
 use kvorum_playground::{Input, Playground};
-use yew::LocalServerRenderer;
 
 use crate::cluster::faults::{FaultsDrawer, Props};
-use crate::model::AppState;
-use crate::model::startup::StartupContext;
-use crate::ui::session::Session;
 
 async fn drawer_after(command: &str) -> String {
     let mut playground = Playground::new(3, 1);
     playground.apply(Input::Console(command.to_string())).unwrap();
 
     let props = Props {
-        session: Session::new(AppState::new(StartupContext::default())),
+        session: super::session(""),
         network: playground.view().network,
         nodes: Vec::new(),
         leader: None,
@@ -23,7 +19,7 @@ async fn drawer_after(command: &str) -> String {
         is_broken: false,
         is_open: true,
     };
-    LocalServerRenderer::<FaultsDrawer>::with_props(props).render().await
+    super::render::<FaultsDrawer>(props).await
 }
 
 #[tokio::test]

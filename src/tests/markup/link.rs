@@ -1,7 +1,6 @@
 //! The widget for sharing a link, which offers a file instead when the link is too long.
 
 use kvorum_course::MAX_FORM_FIELD_CHARS;
-use yew::LocalServerRenderer;
 
 use crate::features::shared::link::{Audience, Link, MAX_LINK_BYTES, Props};
 
@@ -14,7 +13,7 @@ async fn render_link(length: usize) -> String {
         audience: Audience::Teacher,
         has_inline_code: false,
     };
-    LocalServerRenderer::<Link>::with_props(props).hydratable(false).render().await
+    super::render::<Link>(props).await
 }
 
 fn has_primary_button(html: &str, label: &str) -> bool {

@@ -19,12 +19,41 @@ mod verdicts;
 
 use kvorum_playground::Playground;
 use kvorum_playground::view::{NodeView, Summary};
-use yew::LocalServerRenderer;
+use yew::{BaseComponent, Html, LocalServerRenderer, Properties, component};
 
 use crate::app::header::bar;
 use crate::model::AppState;
 use crate::model::startup::StartupContext;
+use crate::tests::model::local_storage::TabStorage;
 use crate::ui::session::Session;
+
+/// The app with `query` in its URL, before it has started. Its effects are ignored.
+fn session(query: &str) -> Session {
+    Session::new(AppState::new(StartupContext {
+        query: query.into(),
+        has_deferred: true,
+        open_records: Some(TabStorage::default().opener()),
+        ..StartupContext::default()
+    }))
+}
+
+async fn render<C: BaseComponent>(props: C::Properties) -> String {
+    LocalServerRenderer::<C>::with_props(props).hydratable(false).render().await
+}
+
+#[derive(Properties, PartialEq)]
+struct RootProps {
+    content: Html,
+}
+
+#[component]
+fn Root(props: &RootProps) -> Html {
+    props.content.clone()
+}
+
+pub(crate) async fn render_html(content: Html) -> String {
+    render::<Root>(RootProps { content }).await
+}
 
 /// A running follower from a new cluster of three nodes.
 fn follower(id: u32) -> NodeView {
@@ -45,8 +74,8 @@ async fn header_markup(summary: Summary) -> String {
         side_sizes: Vec::new(),
         chaos: 0,
         past: None,
-        children: yew::Html::default(),
-        session: Session::new(AppState::new(StartupContext::default())),
+        children: Html::default(),
+        session: session(""),
         screen: Default::default(),
         is_own_cluster: true,
         shows_data: false,

@@ -4,17 +4,11 @@ use kvorum_playground::Input;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
-use crate::model::startup::StartupContext;
-use crate::model::{AppState, Event};
-use crate::ui::session::Session;
+use crate::model::Event;
 
 #[test]
 fn a_step_handles_one_event_and_pauses() {
-    let session = Session::new(AppState::new(StartupContext {
-        query: "?nodes=3&seed=1".into(),
-        has_deferred: true,
-        ..StartupContext::default()
-    }));
+    let session = super::session("?nodes=3&seed=1");
 
     assert_eq!(session.apply(Input::Step), Ok(()));
 
@@ -25,7 +19,7 @@ fn a_step_handles_one_event_and_pauses() {
 
 #[test]
 fn a_rejected_input_gets_a_notice_only_if_it_was_postponed() {
-    let session = Session::new(AppState::new(StartupContext::default()));
+    let session = super::session("");
     let kill_n9 = Input::Act(Action::Kill(NodeId(9)));
 
     // Normally, the error is returned to the form that sent the input.

@@ -4,26 +4,16 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Landmark};
 use kvorum_trace::Observation;
 use roxmltree::{Document, Node};
-use yew::{BaseComponent, LocalServerRenderer};
 
+use super::{render, session};
 use crate::features::details::checks::{self, ChecksTab};
 use crate::features::diagrams::clients::ClientsView;
+use crate::model::Event;
 use crate::model::features::observed::ObservedEvent;
-use crate::model::startup::StartupContext;
-use crate::model::{AppState, Event};
 use crate::ui::handles::{FeedProps, Handles};
 use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
 use crate::ui::widgets::request_trace::{self, RequestTrace};
-
-fn open(query: &str) -> Session {
-    let query = query.into();
-    Session::new(AppState::new(StartupContext {
-        query,
-        has_deferred: true,
-        ..StartupContext::default()
-    }))
-}
 
 fn play_half_a_second(session: &Session) {
     for _ in 0..50 {
@@ -34,10 +24,6 @@ fn play_half_a_second(session: &Session) {
 fn run_command(session: &Session, line: &str) {
     session.apply(Input::Console(line.into())).expect("a command");
     play_half_a_second(session);
-}
-
-async fn render<C: BaseComponent>(props: C::Properties) -> String {
-    LocalServerRenderer::<C>::with_props(props).hydratable(false).render().await
 }
 
 async fn render_checks(session: Session) -> String {
@@ -61,7 +47,7 @@ fn assert_labeled_text(html: &str, label: &str, expected: &str) {
 
 #[tokio::test]
 async fn a_check_that_holds_is_one_line_until_it_is_expanded() {
-    let session = open("?seed=42&paused");
+    let session = session("?seed=42&paused");
     session.send(Input::Next(Landmark::Election));
     while session.playground().progress().is_some() {
         session.send(Event::Tick(RealTime::from_millis(10)));
@@ -92,7 +78,7 @@ async fn a_violation_in_an_imported_trace_shows_its_evidence() {
 {"at":130000,"what":{"sent":{"id":3,"from":2,"to":3,"arrives_at":135000,"message":{"kind":"VoteResp","term":1}}}}
 {"at":140000,"what":{"sent":{"id":4,"from":3,"to":1,"arrives_at":145000,"message":{"kind":"Heartbeat","term":1}}}}
 {"at":900000,"what":{"started":{"node":3}}}"#;
-    let session = open("?paused");
+    let session = session("?paused");
     let recording = Observation::of_file(TRACE).expect("a trace");
     session.send(ObservedEvent::Recording(Box::new(recording)));
     session.send(Input::SeekEnd);
@@ -108,7 +94,7 @@ async fn a_violation_in_an_imported_trace_shows_its_evidence() {
 
 #[tokio::test]
 async fn a_stale_read_is_reported_even_though_the_checker_skips_it() {
-    let session = open("?seed=42&speed=1000");
+    let session = session("?seed=42&speed=1000");
     play_half_a_second(&session);
     let follower = session.view().summary.leader.expect("a leader").0 % 5 + 1;
 

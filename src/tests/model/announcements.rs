@@ -36,9 +36,7 @@ impl Listener {
     }
 
     fn open(query: &str) -> Self {
-        let mut world = World::open(query, false, 1);
-        world.settle();
-        Self::new(world.state)
+        Self::new(World::loaded(query).state)
     }
 
     /// Opens a cluster, and waits until its election has been narrated.

@@ -11,9 +11,7 @@ use crate::model::run::origin::RunSource;
 use crate::model::run::saving::StoredRun;
 
 fn open_paused_cluster() -> World {
-    let mut world = World::open("?seed=42&paused", false, 1);
-    world.settle();
-    world
+    World::loaded("?seed=42&paused")
 }
 
 fn act_and_save(world: &mut World, line: &str) {

@@ -233,8 +233,7 @@ fn another_lesson_ends_the_way_back_to_the_homework() {
 
 #[test]
 fn next_reveals_an_answer_when_only_a_projector_window_is_watching() {
-    let mut world = World::open("?lesson=log-repair&step=5", false, 1);
-    world.settle();
+    let mut world = World::loaded("?lesson=log-repair&step=5");
     world.tick();
     assert!(world.state.caption().is_some_and(|caption| caption.asks()));
     world.send(WindowEvent::Heartbeat("projector".into()));

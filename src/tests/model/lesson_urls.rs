@@ -4,16 +4,10 @@ use super::world::World;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::screen::Drawer;
 
-fn open(query: &str) -> World {
-    let mut world = World::open(query, false, 1);
-    world.settle();
-    world
-}
-
 #[test]
 fn a_lesson_opens_at_its_step_with_the_drawers_that_the_url_asks_for() {
     for (mode, shows_details) in [("watch", false), ("study", true)] {
-        let world = open(&format!("?lesson=split-vote&step=3&mode={mode}"));
+        let world = World::loaded(&format!("?lesson=split-vote&step=3&mode={mode}"));
 
         let caption = world.state.caption().expect("a lesson");
         assert_eq!((caption.title.as_str(), caption.number), ("Split vote", 3));
@@ -23,7 +17,7 @@ fn a_lesson_opens_at_its_step_with_the_drawers_that_the_url_asks_for() {
 
 #[test]
 fn a_challenge_opens_by_its_id() {
-    let world = open("?challenge=quiet-election");
+    let world = World::loaded("?challenge=quiet-election");
 
     let Activity::Challenge(challenge) = &world.state.activity else { panic!("no challenge") };
     assert_eq!(challenge.view.challenge.id().as_str(), "quiet-election");
@@ -31,7 +25,7 @@ fn a_challenge_opens_by_its_id() {
 
 #[test]
 fn an_unknown_lesson_gets_a_notice_and_an_ordinary_cluster() {
-    let mut world = open("?lesson=no-such&speed=2000");
+    let mut world = World::loaded("?lesson=no-such&speed=2000");
 
     let notice = world.state.notice().expect("a notice").text;
     let expected = "There is no lesson “no-such” here. Choose one of these: one-copy";

@@ -15,12 +15,6 @@ use crate::model::features::student::StudentEvent;
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
 
-fn open(query: &str) -> World {
-    let mut world = World::open(query, false, 1);
-    world.settle();
-    world
-}
-
 fn round(world: &World) -> Round {
     world.state.practice.round.as_deref().expect("a round").clone()
 }
@@ -34,7 +28,7 @@ fn solve(world: &mut World) {
 
 #[test]
 fn practice_pauses_the_cluster_until_it_is_exited_even_across_a_reload() {
-    let mut world = open("");
+    let mut world = World::loaded("");
     world.send(Shortcut::Practice(Some(Kinds::MIXED)));
     world.settle();
     assert!(!world.state.playground.is_playing());
@@ -50,7 +44,7 @@ fn practice_pauses_the_cluster_until_it_is_exited_even_across_a_reload() {
 
 #[test]
 fn acting_on_the_cluster_closes_practice_but_keeps_the_round() {
-    let mut world = open("?practice=vote");
+    let mut world = World::loaded("?practice=vote");
 
     // A dialog isn't an action on the cluster.
     world.send(Shortcut::Lessons);
@@ -66,7 +60,7 @@ fn acting_on_the_cluster_closes_practice_but_keeps_the_round() {
 
 #[test]
 fn watching_any_kind_of_problem_returns_to_the_users_run() {
-    let mut world = open("?nodes=2&paused");
+    let mut world = World::loaded("?nodes=2&paused");
     world.send(Input::Act(action("kill n2")));
     world.settle();
     let own_run = run_state(&world.state);
@@ -102,7 +96,7 @@ fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
     for (problem, content) in
         [("7-4242", MessageContent::Outdated), ("0-1", MessageContent::Stored)]
     {
-        let mut world = open(&format!("?practice=leader&problem={problem}"));
+        let mut world = World::loaded(&format!("?practice=leader&problem={problem}"));
         solve(&mut world);
         world.send(PracticeEvent::Watch);
 
@@ -116,7 +110,7 @@ fn homework_saves_only_the_first_check_and_resumes_after_the_saved_responses() {
     let set = AssignedSet::new(Kinds::MIXED, 2, "Week 3").expect("a set");
     let saved = |world: &World| world.state.record().attempts(&set).remove(0);
 
-    let mut world = open("");
+    let mut world = World::loaded("");
     world.send(StudentEvent::StartAttempt(set.clone()));
 
     // Checking without an answer saves nothing.
@@ -153,7 +147,7 @@ fn a_review_survives_a_reload_and_neither_reveals_nor_records_answers() {
     let responses = vec![None, Some(second.key().clone())];
     let review = Review::new(set, responses, Reviewer::Student).expect("valid responses");
 
-    let mut world = open("");
+    let mut world = World::loaded("");
     world.send(PracticeEvent::OpenReview { review: review.into(), position: 0 });
     world.reload();
     world.settle();
@@ -177,7 +171,7 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
         world.state.practice.progress.as_ref().expect("loaded results").tally(Kind::Vote).attempted
     };
 
-    let mut world = open("?practice=vote");
+    let mut world = World::loaded("?practice=vote");
     solve(&mut world);
     let mut other_tab = World::new_tab(&world.record_storage);
     other_tab.settle();

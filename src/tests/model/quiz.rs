@@ -27,8 +27,7 @@ fn finish(world: &mut World, chosen: Option<usize>) {
 
 /// Completes [`LESSON`], picking the first choice for every question.
 fn after_lesson(query: &str) -> World {
-    let mut world = World::open(query, false, 1);
-    world.settle();
+    let mut world = World::loaded(query);
     press(&mut world, GuideRequest::Begin(LESSON));
     finish(&mut world, Some(0));
     world
@@ -88,8 +87,7 @@ fn a_projector_shows_no_score() {
 #[test]
 fn the_default_raft_returns_after_a_lesson() {
     for exit in [Event::from(GuideRequest::Leave), Shortcut::StartOver.into()] {
-        let mut world = World::open("", false, 1);
-        world.settle();
+        let mut world = World::loaded("");
 
         // The lesson runs Raft as in the paper.
         press(&mut world, GuideRequest::Begin("one-write"));

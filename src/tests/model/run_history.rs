@@ -207,8 +207,7 @@ fn a_request_plays_after_a_rewind_but_not_after_a_pause() {
 
 #[test]
 fn a_request_between_the_steps_of_a_lesson_gets_its_response() {
-    let mut world = World::open("?lesson=one-copy", false, 1);
-    world.settle();
+    let mut world = World::loaded("?lesson=one-copy");
     (0..1_000).for_each(|_| world.tick());
     assert!(!world.state.playground.is_playing());
 

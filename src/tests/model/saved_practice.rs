@@ -21,8 +21,7 @@ fn set() -> AssignedSet {
 }
 
 fn start_set_as(name: &str) -> World {
-    let mut world = World::open("?paused", false, 1);
-    world.settle();
+    let mut world = World::loaded("?paused");
     sign_in(&mut world, SignIn::set_name(name), &[]);
     world.send(StudentEvent::StartAttempt(set()));
     world
@@ -67,8 +66,7 @@ fn a_respelled_name_keeps_its_problems() {
 
 #[test]
 fn a_damaged_practice_link_is_reported_and_keeps_the_results() {
-    let mut world = World::open("?practice=vote", false, 1);
-    world.settle();
+    let mut world = World::loaded("?practice=vote");
     answer_correctly(&mut world);
 
     for (link, error) in [

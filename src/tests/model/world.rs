@@ -75,6 +75,13 @@ impl World {
         Self::with_storage(query, has_server, random, TabStorage::default())
     }
 
+    /// Opens the app without a server, and waits until it has loaded.
+    pub(super) fn loaded(query: &str) -> Self {
+        let mut world = Self::open(query, false, 1);
+        world.settle();
+        world
+    }
+
     /// Opens the app in a new tab, which shares the students' records with the other tabs.
     pub(super) fn new_tab(storage: &TabStorage) -> Self {
         // Each tab needs its own random numbers, or else their runs would get the same IDs.

@@ -20,6 +20,7 @@ use crate::browser::{focus, history};
 use crate::model::Event;
 use crate::model::layout::panels::PanelMessage;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -148,11 +149,7 @@ pub(crate) fn close_then_send<T: Into<Event> + 'static>(session: &Session) -> Ca
 }
 
 pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
-    html! {
-        <button type="button" class="button text" onclick={on_close.reform(|_| ())}>
-            { "Close" }
-        </button>
-    }
+    plain_button("button text", "Close", on_close.reform(|_| ()))
 }
 
 /// Renders one of a dialog's tools as a button, with its description below its label.

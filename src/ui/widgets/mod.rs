@@ -2,6 +2,7 @@
 //! popups, dialogs, and formatted sentences.
 
 pub(crate) mod bar;
+pub(crate) mod button;
 pub(crate) mod choices;
 pub(crate) mod confirm;
 pub(crate) mod dialog;

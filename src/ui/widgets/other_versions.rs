@@ -3,6 +3,7 @@
 use yew::{Callback, Html, html};
 
 use crate::ui::versions::Versions;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::confirm::ConfirmButton;
 
 #[derive(Clone, Copy)]
@@ -22,30 +23,19 @@ pub(crate) fn other_versions(versions: &Versions, on_choice: &Callback<VersionCh
         let summary = format!("All {} versions are saved.", other_count + 1);
         (summary, "Switch to the next version", "Discard the others")
     };
+    let on_click = |choice: VersionChoice| on_choice.reform(move |_| choice);
 
     html! {
         <div class="other-versions" role="status">
             if other_count > 0 {
                 <p>{ format!("You have more than one version of this. {summary}") }</p>
-                <button
-                    type="button"
-                    class="button"
-                    onclick={on_choice.reform(|_| VersionChoice::Switch)}
-                >
-                    { switch_label }
-                </button>
+                { plain_button("button", switch_label, on_click(VersionChoice::Switch)) }
                 <ConfirmButton
                     labels={[discard_label, "Yes, discard"]}
                     on_confirm={on_choice.reform(|()| VersionChoice::Discard)}
                 />
             } else if versions.has_discarded() {
-                <button
-                    type="button"
-                    class="button"
-                    onclick={on_choice.reform(|_| VersionChoice::Restore)}
-                >
-                    { "Undo discarding" }
-                </button>
+                { plain_button("button", "Undo discarding", on_click(VersionChoice::Restore)) }
             }
         </div>
     }

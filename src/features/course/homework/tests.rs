@@ -10,11 +10,12 @@ use kvorum_course::{
 use kvorum_grading::{SubmissionGrader, Submissions};
 use kvorum_practice::{Kind, Problem, Response};
 use kvorum_sim::program::Source;
-use yew::{Callback, Html, LocalServerRenderer, Properties, component};
+use yew::Callback;
 
 use super::student::answer::submission_status;
 use super::student::part_row::PartRow;
 use super::student::work::submissions;
+use crate::tests::markup::render_html;
 
 const ADA: &str = r#"{"kvorum_progress":1,"name":"Ada","lessons":{},"challenges":{}}"#;
 
@@ -40,20 +41,9 @@ fn work(correct: usize, wrong: usize) -> Record {
     record
 }
 
-#[derive(Properties, PartialEq)]
-struct FragmentProps {
-    html: Html,
-}
-
-#[component]
-fn Fragment(props: &FragmentProps) -> Html {
-    props.html.clone()
-}
-
 async fn row_markup(work: &Record) -> String {
     let html = PartRow::for_part(&set().to_part(), work).unwrap().view(false, &Callback::noop());
-    let renderer = LocalServerRenderer::<Fragment>::with_props(FragmentProps { html });
-    renderer.hydratable(false).render().await
+    render_html(html).await
 }
 
 fn teacher_sees_a_pass(work: &Record) -> bool {

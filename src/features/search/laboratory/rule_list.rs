@@ -12,6 +12,7 @@ use super::{report, rule_text};
 use crate::features::search::worker_pool::WorkerPool;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::switch;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::citation::with_section_signs;
@@ -72,17 +73,12 @@ fn earlier_failure(session: &Session, rules: &[RuleView]) -> Option<Html> {
     let blamed = session.state().rule_to_compare()?;
     let rule = rules.iter().find(|rule| rule.rule() == blamed && !rule.is_switched())?;
     let (earlier, now) = if rule.on { ("off", "on") } else { ("on", "off") };
+    let on_replay = session.on_click(Shortcut::CompareRule(blamed));
 
     Some(html! {
         <div class="message-box row">
             <p>{ format!("A check failed after {} was switched {earlier}.", rule.name) }</p>
-            <button
-                type="button"
-                class="button"
-                onclick={session.on_click(Shortcut::CompareRule(blamed))}
-            >
-                { format!("Replay it with the rule {now}") }
-            </button>
+            { plain_button("button", &format!("Replay it with the rule {now}"), on_replay) }
         </div>
     })
 }

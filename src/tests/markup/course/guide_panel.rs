@@ -7,12 +7,13 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 use yew::html;
 
-use super::{has_button, open, render, text_of};
+use super::{has_button, open, text_of};
 use crate::features::course::bar::GuideBar;
 use crate::features::course::guide::{GuideContent, NextLinks};
 use crate::model::Event;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
+use crate::tests::markup::render_html;
 use crate::ui::session::Session;
 
 const MAX_FRAMES: usize = 1_000;
@@ -42,7 +43,7 @@ fn is_down(session: &Session, node: u32) -> bool {
 
 async fn render_panel(session: &Session, content: GuideContent) -> String {
     let feedback = session.state().caption().and_then(|caption| caption.question?.feedback);
-    render(html! {
+    render_html(html! {
         <GuideBar
             content={Some(content)}
             session={session.clone()}

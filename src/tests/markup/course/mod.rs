@@ -3,37 +3,14 @@
 mod guide_panel;
 mod practice_screen;
 
-use yew::{Html, LocalServerRenderer, Properties, component};
-
-use crate::model::startup::StartupContext;
-use crate::model::{AppState, Event};
-use crate::tests::model::local_storage::TabStorage;
+use crate::model::Event;
 use crate::ui::session::Session;
 
-/// Starts the app with `query` in its URL. Its effects are ignored.
+/// Starts the app with `query` in its URL.
 fn open(query: &str) -> Session {
-    let session = Session::new(AppState::new(StartupContext {
-        query: query.into(),
-        has_deferred: true,
-        open_records: Some(TabStorage::default().opener()),
-        ..StartupContext::default()
-    }));
+    let session = super::session(query);
     session.send(Event::Start);
     session
-}
-
-#[derive(Properties, PartialEq)]
-struct RootProps {
-    content: Html,
-}
-
-#[component]
-fn Root(props: &RootProps) -> Html {
-    props.content.clone()
-}
-
-async fn render(content: Html) -> String {
-    LocalServerRenderer::<Root>::with_props(RootProps { content }).hydratable(false).render().await
 }
 
 /// Removes the tags from `html`.

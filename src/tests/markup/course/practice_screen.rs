@@ -2,10 +2,11 @@
 
 use kvorum_practice::{Kind, Link, Outcome, Problem, ProblemSet, Response};
 
-use super::{has_button, open, render, text_of};
+use super::{has_button, open, text_of};
 use crate::features::practice::watch_bar::watch_bar;
 use crate::features::practice::{header_status, screen};
 use crate::model::features::practice::state::PracticeEvent;
+use crate::tests::markup::render_html;
 use crate::ui::session::Session;
 
 /// Opens a set of two RequestVote problems, and returns the app with the first problem.
@@ -22,7 +23,7 @@ fn submit(session: &Session, response: Response) {
 
 async fn render_screen(session: &Session) -> String {
     let content = screen(&session.state(), session);
-    render(content).await
+    render_html(content).await
 }
 
 /// The legends of the fields that are tagged as wrong.
@@ -100,6 +101,6 @@ async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() {
     session.send(PracticeEvent::Deliver);
     assert!(caption(&session).contains("so it ignored"), "{}", caption(&session));
     let bar = watch_bar(&session.state(), &session);
-    let html = render(bar).await;
+    let html = render_html(bar).await;
     assert!(html.contains("matchIndex"), "{html}");
 }

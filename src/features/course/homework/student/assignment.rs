@@ -21,6 +21,7 @@ use crate::model::features::student::StudentEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::events::callback;
 
@@ -89,6 +90,7 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
     // Lessons aren't handed in, so they don't need the student's name.
     let has_tasks = rows.iter().any(|row| row.kind != PartKind::Lesson);
     let is_ready_to_hand_in = has_tasks && rows.iter().all(PartRow::is_done);
+    let hand_in_class = if is_ready_to_hand_in { "button primary" } else { "button" };
     let next_index = rows.iter().position(|row| !row.is_done());
 
     let captured = (student.session.clone(), name_field.clone());
@@ -130,13 +132,7 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
                 { can_store.then_some(" Your progress is saved only in this browser.") }
             </small>
             <div class="dialog-foot">
-                <button
-                    type="button"
-                    class={if is_ready_to_hand_in { "button primary" } else { "button" }}
-                    onclick={on_hand_in}
-                >
-                    { "Hand in a solution" }
-                </button>
+                { plain_button(hand_in_class, "Hand in a solution", on_hand_in) }
             </div>
         </>
     }
@@ -211,11 +207,7 @@ pub(crate) fn NextPartButton(props: &NextPartProps) -> Html {
         // A practice set needs the student's name, which the assignment's dialog asks for.
         _ => props.session.on_click(Shortcut::Homework(HomeworkDialog::Assignment)),
     };
-    html! {
-        <button type="button" class="button onward primary" {onclick}>
-            { format!("{caption}: {title}") }
-        </button>
-    }
+    plain_button("button onward primary", &format!("{caption}: {title}"), onclick)
 }
 
 /// The label and the action of the [`NextPartButton`] button.

@@ -18,6 +18,7 @@ use crate::model::AppState;
 use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::guide::activity::Activity;
 use crate::model::keys::Shortcut;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_state};
 
@@ -72,9 +73,7 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
             }
             if assignment.is_some() {
                 <div class="dialog-foot">
-                    <button type="button" class="button" onclick={on_show_assignment}>
-                        { "Show my assignment" }
-                    </button>
+                    { plain_button("button", "Show my assignment", on_show_assignment) }
                 </div>
             }
         </Dialog>
@@ -261,14 +260,13 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
             copy_to_clipboard("list of links", links.clone(), textarea.clone(), status.clone());
         },
     );
+    let save_label = format!("Save all {} in one file", links.lines().count());
 
     html! {
         <div class="stack">
             <div class="row">
-                <button type="button" class="button primary" onclick={on_save}>
-                    { format!("Save all {} in one file", links.lines().count()) }
-                </button>
-                <button type="button" class="button" onclick={on_copy}>{ "Copy all links" }</button>
+                { plain_button("button primary", &save_label, on_save) }
+                { plain_button("button", "Copy all links", on_copy) }
             </div>
             <label class="field">
                 <span>{ "Links to your submissions" }</span>

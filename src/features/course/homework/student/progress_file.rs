@@ -13,6 +13,7 @@ use crate::features::programs::drafts::Draft;
 use crate::features::shared::student;
 use crate::model::features::student::StudentEvent;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, toggle};
 use crate::ui::widgets::fields::text_file_button;
@@ -94,9 +95,7 @@ pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
                 class="dialog-foot"
             >
                 { text_file_button("Load from a file…", MAX_FILE_BYTES, on_file) }
-                <button type="button" class="button primary" onclick={on_save}>
-                    { "Save progress as a file" }
-                </button>
+                { plain_button("button primary", "Save progress as a file", on_save) }
             </div>
         </Dialog>
     }
@@ -138,10 +137,8 @@ fn delete_confirmation(
             </p>
             { for earlier_names }
             <div class="row">
-                <button type="button" class="button" onclick={on_delete}>
-                    { "Delete progress" }
-                </button>
-                <button type="button" class="button" onclick={on_keep}>{ "Keep it" }</button>
+                { plain_button("button", "Delete progress", on_delete) }
+                { plain_button("button", "Keep it", on_keep) }
             </div>
         </div>
     }
