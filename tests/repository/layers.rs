@@ -1,14 +1,18 @@
-//! Checks the imports inside the larger packages against the list of layers in `ARCHITECTURE.md`. A
-//! listed module may import from lower layers, but not from its own layer or a higher one. Between
-//! packages, the compiler enforces the layers.
+//! Checks the crates' dependencies, and the imports inside the larger packages, against the two
+//! lists in `ARCHITECTURE.md`. A crate may depend only on the crates before it. A listed module may
+//! import from lower layers, but not from its own layer or a higher one.
 //!
 //! A module's tests may import anything from the enclosing module, because they often go through
 //! it. For example, the tests of `playground/history` type commands into a `Playground`.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{fmt, fs};
+use std::process::Command;
 
+use regex::Regex;
+use serde_json::Value;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use test_support::folder::list_entries;
@@ -18,28 +22,25 @@ use crate::files::read;
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
 
-/// The listed packages, and the folders of their sources. The app must come last, because all the
-/// other folders also end with `src`.
-const PACKAGES: [(&str, &str); 14] = [
-    ("sim", "crates/sim/src"),
-    ("script", "crates/script/src"),
-    ("search", "crates/search/src"),
-    ("playground", "crates/playground/src"),
-    ("trace", "crates/trace/src"),
-    ("server-protocol", "crates/server-protocol/src"),
-    ("course", "crates/course/src"),
-    ("render", "crates/render/src"),
-    ("js", "crates/js/src"),
-    ("process", "crates/process/src"),
-    ("server", "crates/server/src"),
-    ("cli", "crates/cli/src"),
-    ("xtask", "xtask/src"),
-    ("page", "src"),
-];
+/// The app's folders that add, kill, set, and get need, apart from the model and the layout.
+const CORE_APP_FOLDERS: [&str; 3] = ["src/browser", "src/cluster", "src/ui"];
 
 // The two reasons why an import can be forbidden.
 const HIGHER_LAYER: &str = "is in a higher layer";
 const SAME_LAYER: &str = "is in the same layer";
+
+/// The lines of the code block that's marked with this name.
+fn block<'a>(architecture: &'a str, name: &str) -> std::str::Lines<'a> {
+    let block = architecture.split(&format!("```{name}\n")).nth(1);
+    let block = block.and_then(|rest| rest.split("```").next());
+    block.unwrap_or_else(|| panic!("Restore the `{name}` block in ARCHITECTURE.md.")).lines()
+}
+
+/// The crates that a line of the `crates` block lists after this label.
+fn crates_in<'a>(architecture: &'a str, label: &str) -> Vec<&'a str> {
+    let names = block(architecture, "crates").find_map(|line| line.strip_prefix(label));
+    names.expect("Restore the groups of crates in ARCHITECTURE.md.").split_whitespace().collect()
+}
 
 /// The listed modules by path, each with the number of its layer in the list.
 struct Layers(BTreeMap<Module, usize>);
@@ -49,12 +50,7 @@ impl Layers {
     /// the line above. A name can be a path, such as `features::course`. To keep the list short,
     /// ` < ` starts a new layer within an indented line.
     fn parse(architecture: &str) -> Self {
-        let block =
-            architecture.split("```layers\n").nth(1).and_then(|rest| rest.split("```").next());
-        let lines = block
-            .expect("Restore the `layers` block in ARCHITECTURE.md.")
-            .lines()
-            .flat_map(|line| line.split(" <"));
+        let lines = block(architecture, "layers").flat_map(|line| line.split(" <"));
 
         let mut layers = BTreeMap::new();
         let mut outer = None;
@@ -75,42 +71,24 @@ impl Layers {
         Self(layers)
     }
 
-    /// The path of the innermost listed module that contains a module.
-    fn listed<'a>(&self, module: &'a [String]) -> &'a [String] {
-        let is_listed = |length: &usize| self.0.contains_key(&module[..*length]);
-        (1..=module.len()).rev().find(is_listed).map_or(&[], |length| &module[..length])
-    }
-
     /// Why an import between these two modules is forbidden, if it is.
     fn violation(&self, from: &[String], to: &[String]) -> Option<&'static str> {
-        let (from, to) = (self.listed(from), self.listed(to));
+        // The outermost listed modules that the two don't share decide. That way, listing a part of
+        // a feature in a lower layer doesn't exempt it.
+        let shared = from.iter().zip(to).take_while(|(from, to)| from == to).count();
+        let layer = |module: &[String]| {
+            (shared + 1..=module.len()).find_map(|length| self.0.get(&module[..length]))
+        };
 
         // A module may use the listed modules inside it, but they may not use it.
-        if to.starts_with(from) {
-            return None;
-        }
-        if from.starts_with(to) {
-            return Some(HIGHER_LAYER);
-        }
+        let from_layer = layer(from)?;
+        let Some(to_layer) = layer(to) else { return Some(HIGHER_LAYER) };
 
-        match self.0[from].cmp(&self.0[to]) {
-            std::cmp::Ordering::Greater => None,
-            std::cmp::Ordering::Less => Some(HIGHER_LAYER),
-            std::cmp::Ordering::Equal => Some(SAME_LAYER),
+        match from_layer.cmp(to_layer) {
+            Ordering::Greater => None,
+            Ordering::Less => Some(HIGHER_LAYER),
+            Ordering::Equal => Some(SAME_LAYER),
         }
-    }
-}
-
-/// A forbidden import.
-struct ForbiddenImport {
-    file: PathBuf,
-    line: usize,
-    description: String,
-}
-
-impl fmt::Display for ForbiddenImport {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}: {}", self.file.display(), self.line, self.description)
     }
 }
 
@@ -118,11 +96,13 @@ impl fmt::Display for ForbiddenImport {
 struct ImportVisitor<'a> {
     layers: &'a Layers,
     modules: &'a BTreeSet<Module>,
+    /// The path of the crate's root.
+    package: &'a [String],
     file: &'a Path,
     module: Module,
     /// Whether the visitor is inside test-only code.
     in_tests: bool,
-    forbidden: Vec<ForbiddenImport>,
+    forbidden: Vec<String>,
 }
 
 impl ImportVisitor<'_> {
@@ -132,26 +112,16 @@ impl ImportVisitor<'_> {
         let Some(to) = self.resolve(path) else { return };
         let from = if self.in_tests { &self.module[..1] } else { &self.module[..] };
         if let Some(violation) = self.layers.violation(from, &to) {
-            let description = format!("{} {violation}", path.join("::"));
-            self.forbidden.push(ForbiddenImport { file: self.file.to_owned(), line, description });
+            let file = self.file.display();
+            self.forbidden.push(format!("{file}:{line}: {} {violation}", path.join("::")));
         }
-    }
-
-    /// The listed package that contains this file, if any.
-    fn crate_root(&self) -> Module {
-        self.module
-            .iter()
-            .take(1)
-            .filter(|listed| PACKAGES.iter().any(|(name, _)| name == listed))
-            .cloned()
-            .collect()
     }
 
     /// The module that a path leads to; `None` if it leads out of the crate.
     fn resolve(&self, path: &[String]) -> Option<Module> {
         let (mut at, mut rest) = (self.module.clone(), path);
         match rest.first()?.as_str() {
-            "crate" => (at, rest) = (self.crate_root(), &rest[1..]),
+            "crate" => (at, rest) = (self.package.to_vec(), &rest[1..]),
             "self" => rest = &rest[1..],
             "super" => {
                 while rest.first().is_some_and(|word| word == "super") {
@@ -235,14 +205,8 @@ fn is_in_tests(module: &[String]) -> bool {
     module.iter().any(|part| part == "tests")
 }
 
-/// The Rust files in these folders, each with its module.
-fn source_files(roots: &[PathBuf]) -> Vec<(PathBuf, Module)> {
-    let mut files: Vec<_> = roots.iter().flat_map(|root| source_files_in(root)).collect();
-    files.sort();
-    files
-}
-
-fn source_files_in(root: &Path) -> Vec<(PathBuf, Module)> {
+/// The Rust files of a package, each with its module.
+fn source_files(package: &[String], root: &Path) -> Vec<(PathBuf, Module)> {
     let mut files = Vec::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
@@ -264,19 +228,16 @@ fn source_files_in(root: &Path) -> Vec<(PathBuf, Module)> {
             if module.first().is_some_and(|first| ["bin", "library", "main"].contains(&&**first)) {
                 continue;
             }
-            if let Some((package, _)) = PACKAGES.iter().find(|(_, folder)| root.ends_with(folder)) {
-                module.insert(0, (*package).to_owned());
-            }
-            files.push((path, module));
+            files.push((path, [package, &module].concat()));
         }
     }
     files
 }
 
-/// Describes each forbidden import in these folders.
-fn forbidden_imports(roots: &[PathBuf], architecture: &str) -> Vec<String> {
+/// Describes each forbidden import in a package.
+fn forbidden_imports(package: &[String], root: &Path, architecture: &str) -> Vec<String> {
     let layers = Layers::parse(architecture);
-    let files = source_files(roots);
+    let files = source_files(package, root);
     let modules: BTreeSet<Module> = files.iter().map(|(_, module)| module.clone()).collect();
     let mut forbidden = Vec::new();
     for (file, module) in &files {
@@ -287,24 +248,101 @@ fn forbidden_imports(roots: &[PathBuf], architecture: &str) -> Vec<String> {
         let mut visitor = ImportVisitor {
             layers: &layers,
             modules: &modules,
+            package,
             file,
             module: module.clone(),
             in_tests: is_in_tests(module),
             forbidden: Vec::new(),
         };
         visitor.visit_file(&tree);
-        forbidden.extend(visitor.forbidden.iter().map(ForbiddenImport::to_string));
+        forbidden.extend(visitor.forbidden);
     }
     forbidden
 }
 
-fn source_folders() -> [PathBuf; PACKAGES.len()] {
-    PACKAGES.map(|(_, folder)| crate::files::path(folder))
+/// The packages in the `layers` block, and the folders of their sources.
+fn listed_packages() -> Vec<(Module, PathBuf)> {
+    let folder = |package: &str| match package {
+        "page" => "src".to_owned(),
+        "xtask" => "xtask/src".to_owned(),
+        _ => format!("crates/{package}/src"),
+    };
+    block(&read("ARCHITECTURE.md"), "layers")
+        .filter(|line| !line.starts_with(' '))
+        .map(|package| (vec![package.to_owned()], crate::files::path(&folder(package))))
+        .collect()
+}
+
+fn all_source_files() -> Vec<(PathBuf, Module)> {
+    listed_packages().iter().flat_map(|(package, root)| source_files(package, root)).collect()
+}
+
+/// The name of a package or a dependency in Cargo's metadata, if it has a folder in `crates/`.
+fn crate_name(package: &Value) -> Option<&str> {
+    let name = package["name"].as_str()?.strip_prefix("kvorum-")?;
+    crate::files::path("crates").join(name).is_dir().then_some(name)
+}
+
+/// The core comes first in the order, so this also keeps it from depending on a feature.
+#[test]
+fn every_crate_and_its_tests_depend_only_on_earlier_crates() {
+    let architecture = read("ARCHITECTURE.md");
+    let order = ["core:", "features:", "edges:"].map(|it| crates_in(&architecture, it)).concat();
+    let position = |name: &str| {
+        let position = order.iter().position(|listed| *listed == name);
+        position.unwrap_or_else(|| panic!("Add {name} to the crates in ARCHITECTURE.md."))
+    };
+
+    let output = Command::new(env!("CARGO"))
+        .args(["metadata", "--no-deps", "--offline", "--format-version=1", "--manifest-path"])
+        .arg(crate::files::path("Cargo.toml"))
+        .output()
+        .expect("Cargo");
+    let metadata: Value = serde_json::from_slice(&output.stdout).expect("Cargo's metadata");
+
+    let mut crate_count = 0;
+    for package in metadata["packages"].as_array().expect("a list of packages") {
+        let Some(name) = crate_name(package) else { continue };
+        let own_position = position(name);
+        crate_count += 1;
+
+        let dependencies = package["dependencies"].as_array().expect("a list of dependencies");
+        for dependency in dependencies.iter().filter_map(crate_name) {
+            assert!(
+                position(dependency) <= own_position,
+                "{name} depends on {dependency}, which comes after it in ARCHITECTURE.md."
+            );
+        }
+    }
+    assert_eq!(crate_count, order.len(), "ARCHITECTURE.md lists a crate that doesn't exist.");
+}
+
+#[test]
+fn the_core_of_the_app_names_no_feature_crate() {
+    // This searches the text, because `syn` doesn't look inside `html!`.
+    let features = crates_in(&read("ARCHITECTURE.md"), "features:").join("|").replace('-', "_");
+    let feature_crate = Regex::new(&format!(r"\bkvorum_({features})\b")).expect("a pattern");
+
+    let folders = CORE_APP_FOLDERS.map(crate::files::path);
+    for (file, _) in folders.iter().flat_map(|folder| source_files(&[], folder)) {
+        let text = fs::read_to_string(&file).expect("a file of the tree");
+        if let Some(name) = feature_crate.find(&text) {
+            panic!(
+                "Move the code that uses {} from {} to a feature.",
+                name.as_str(),
+                file.display()
+            );
+        }
+    }
 }
 
 #[test]
 fn every_import_comes_from_a_lower_layer() {
-    let forbidden = forbidden_imports(&source_folders(), &read("ARCHITECTURE.md"));
+    let architecture = read("ARCHITECTURE.md");
+    let forbidden: Vec<String> = listed_packages()
+        .iter()
+        .flat_map(|(package, root)| forbidden_imports(package, root, &architecture))
+        .collect();
 
     assert!(
         forbidden.is_empty(),
@@ -317,7 +355,7 @@ fn every_import_comes_from_a_lower_layer() {
 #[test]
 fn every_listed_module_exists() {
     let layers = Layers::parse(&read("ARCHITECTURE.md")).0;
-    let files = source_files(&source_folders());
+    let files = all_source_files();
 
     let exists = |listed: &Module| files.iter().any(|(_, module)| module.starts_with(listed));
     let missing: Vec<_> = layers.keys().filter(|listed| !exists(listed)).collect();
@@ -328,7 +366,7 @@ fn every_listed_module_exists() {
 #[test]
 fn every_top_level_folder_is_listed_in_a_layer() {
     let layers = Layers::parse(&read("ARCHITECTURE.md")).0;
-    let files = source_files(&source_folders());
+    let files = all_source_files();
     let is_folder = |path: &[String]| {
         files.iter().any(|(file, module)| module == path && file.ends_with("mod.rs"))
     };
@@ -365,7 +403,7 @@ fn forbidden_imports_in_sample(file: &str, source: &str) -> Vec<String> {
     let without_folder = |line: &String| {
         line.rsplit_once(std::path::is_separator).map_or(line.clone(), |(_, end)| end.into())
     };
-    forbidden_imports(&[root.to_owned()], SAMPLE_LAYERS).iter().map(without_folder).collect()
+    forbidden_imports(&[], root, SAMPLE_LAYERS).iter().map(without_folder).collect()
 }
 
 #[test]
@@ -411,18 +449,17 @@ fn tests_may_import_from_the_enclosing_module_but_not_from_a_higher_layer() {
 }
 
 #[test]
-fn a_module_inside_a_feature_can_be_listed_below_the_model() {
+fn a_module_inside_a_feature_is_not_exempted_by_listing_it_below_the_model() {
     let layers = Layers::parse("```layers\napp\n    quiz::state\n    model\n    quiz\n```");
     let violation = |from: &str, to: &str| {
         let module = |path: &str| path.split("::").map(str::to_owned).collect::<Module>();
         layers.violation(&module(from), &module(to))
     };
 
-    assert_eq!(violation("app::model", "app::quiz::state"), None);
-    assert_eq!(violation("app::quiz::menu", "app::quiz::state"), None);
-    assert_eq!(violation("app::quiz::menu", "app::model"), None);
+    assert_eq!(violation("app::model", "app::quiz::state"), Some(HIGHER_LAYER));
     assert_eq!(violation("app::model", "app::quiz::menu"), Some(HIGHER_LAYER));
-    assert_eq!(violation("app::quiz::state", "app::model"), Some(HIGHER_LAYER));
+    assert_eq!(violation("app::quiz::menu", "app::model"), None);
+    assert_eq!(violation("app::quiz::menu", "app::quiz::state"), None);
     assert_eq!(violation("app::quiz::state", "app::quiz::menu"), Some(HIGHER_LAYER));
 }
 
