@@ -28,7 +28,6 @@ mod parameters;
 mod real_clients;
 mod response;
 mod route;
-mod spelling;
 mod txn;
 mod watch;
 
@@ -41,5 +40,4 @@ pub use real_clients::roster;
 pub use real_clients::{KeyHold, RealClient, RequestState};
 pub use response::{ApiResponse, ClusterStatus, NodeStatus, ResponseBody};
 pub use route::{LiveRequest, Route, action_of};
-pub use spelling::closest_spelling;
 pub use watch::{Watch, WatchTarget, WatchedPrefix};

@@ -3,6 +3,7 @@
 //! Parameters are strict UTF-8. A value must be returned exactly as it was sent, so unlike a file,
 //! it keeps its byte order mark and line endings.
 
+use kvorum_determinism::text::spelling::closest_spelling;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Expected, Key, Revision, Ttl, TtlClock, Value};
@@ -11,7 +12,6 @@ use percent_encoding::percent_decode;
 
 use super::ApiResponse;
 use crate::numbers::read_duration;
-use crate::spelling::closest_spelling;
 
 /// The highest `limit` or `offset`. The server passes them on to the app, whose `usize` has 32 bits.
 pub(super) const MAX_COUNT: usize = u32::MAX as usize;

@@ -12,8 +12,8 @@
 //! * [`bounded`] limits how much memory a long run uses. The limits are item counts, so every
 //!   machine discards the same items.
 //!
-//! [`text`] formats counts and lists, and shortens long text. It lives here because this is the
-//! only crate that all of its users share.
+//! [`text`] formats counts and lists, shortens long text, and corrects typos. It lives here because
+//! this is the only crate that all of its users share.
 
 pub mod bounded;
 pub mod digest;

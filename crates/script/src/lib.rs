@@ -32,9 +32,6 @@ pub use checks::expect::{
 };
 pub use checks::wait::{PendingWait, WaitTarget, WaitTimeout};
 pub use curl::Curl;
-pub use kvorum_api::{
-    RealClient, Route, Watch, WatchTarget, closest_spelling, parse_form, served_store,
-};
 pub use run::answers::Answers;
 pub use run::interpreter::{Interpreter, Step};
 pub use run::runner::{Failure, PerformedAction, Runner, Verbosity, spin};

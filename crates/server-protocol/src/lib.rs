@@ -97,7 +97,6 @@ pub use class::{ClassQuestion, ClassView, Command, HostView, Person, RequestPoli
 pub use following::{
     Cursor, Feed, Follower, FromFollower, Replacement, Seen, ToFollower, WholeRun,
 };
-pub use kvorum_api::LiveRequest;
 pub use kvorum_playground::gateway::{MAX_STORE_BYTES, MAX_STORE_KEYS};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};

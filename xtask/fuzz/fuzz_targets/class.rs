@@ -4,10 +4,10 @@
 
 use std::fmt::Debug;
 
-use kvorum_server_protocol::{
-    ClientRequest, FromServer, FromPage, FromParticipant, ToParticipant, add, read, split, write,
-};
 use kvorum_playground::{Archive, Playground};
+use kvorum_server_protocol::{
+    ClientRequest, FromPage, FromParticipant, FromServer, ToParticipant, add, read, split, write,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -33,7 +33,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     decode_and_check::<FromServer>(bytes);
 
     // Any HTTP request is either parsed or rejected.
-    let _ = kvorum_script::Route::parse_with_query(&String::from_utf8_lossy(bytes));
+    let _ = kvorum_api::Route::parse_with_query(&String::from_utf8_lossy(bytes));
 
     if let Some(FromParticipant::Request(line)) = decode_and_check(bytes)
         && let Ok(request) = ClientRequest::parse(&line)

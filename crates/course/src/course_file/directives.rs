@@ -16,9 +16,10 @@
 //! 3. Add it to the table of directives in `docs/reference/lessons.md`. A test checks that every
 //!    directive is listed there.
 
+use kvorum_determinism::text::spelling::closest_spelling;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
-use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, closest_spelling, parse_command};
+use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, parse_command};
 
 use crate::course_file::challenge::{Goal, GoalTiming};
 use crate::course_file::lesson::{Choice, Slug};

@@ -3,9 +3,10 @@
 //! A step states its subject with `#show`. Without that directive, the subject is guessed from
 //! the words of the caption.
 
+use kvorum_determinism::text::spelling::closest_spelling;
 use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_script::{Command, Mistake, closest_spelling, parse_command};
+use kvorum_script::{Command, Mistake, parse_command};
 use kvorum_sim::cluster::{Action, ActorName};
 
 use crate::course_file::directives::{expected, shift_column};

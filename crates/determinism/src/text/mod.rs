@@ -2,6 +2,7 @@
 
 pub mod counts;
 pub mod lists;
+pub mod spelling;
 
 /// The first `max_chars` characters of a text, and `…` if it has more.
 pub fn shortened(mut text: String, max_chars: usize) -> String {

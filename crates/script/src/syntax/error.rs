@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use kvorum_api::closest_spelling;
 use kvorum_determinism::text::shortened;
+use kvorum_determinism::text::spelling::closest_spelling;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
 use super::parse::is_valid_line;

@@ -7,9 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use kvorum_api::served_store;
 use kvorum_playground::{Playground, SavedRun};
 use kvorum_raft::store::{Key, Stored, Word};
-use kvorum_script::{parse_script, served_store};
+use kvorum_script::parse_script;
 use kvorum_server_protocol::Position;
 use kvorum_sim::cluster::Action;
 

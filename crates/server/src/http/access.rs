@@ -22,7 +22,7 @@ use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
-use kvorum_script::parse_form;
+use kvorum_api::parse_form;
 
 use crate::api;
 use crate::token::Token;

@@ -9,7 +9,7 @@ use axum::http::header::ALLOW;
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use kvorum_script::Route;
+use kvorum_api::Route;
 
 /// The headers with which browsers mark a prefetch or a preview. All but the first are outdated.
 const PURPOSE_HEADERS: [&str; 4] = ["sec-purpose", "purpose", "x-purpose", "x-moz"];

@@ -10,10 +10,10 @@ pub(crate) mod time_precision;
 
 use std::fmt;
 
+use kvorum_api::RealClient;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{Outcome, Value};
 use kvorum_raft::{NodeId, Refusal};
-use kvorum_script::RealClient;
 use kvorum_sim::cluster::Answer;
 use serde::{Deserialize, Serialize};
 

@@ -22,6 +22,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_api::RealClient;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::director::Director;
 use kvorum_playground::history::event_index::EventIndex;
@@ -32,7 +33,6 @@ use kvorum_playground::view::{
     ConsoleLine, ContraryFact, Explanation, Landmark, RequestFacts, Speed, Traffic,
 };
 use kvorum_playground::{Input, Permission};
-use kvorum_script::RealClient;
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Fact};
 

@@ -1,8 +1,9 @@
 //! The nodes, clients, keys, and entries that a lesson refers to, and the ones that its run has.
 
 use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::text::spelling::closest_spelling;
 use kvorum_raft::{NodeId, count};
-use kvorum_script::{Command, Condition, Expect, Wait, closest_spelling};
+use kvorum_script::{Command, Condition, Expect, Wait};
 use kvorum_sim::cluster::{Cluster, Machine};
 
 use crate::course_file::lesson::LessonStep;

@@ -13,10 +13,10 @@ mod permissions;
 use std::collections::BTreeMap;
 use std::fs;
 
+use kvorum_api::{LiveRequest, Route};
 use kvorum_playground::{Input, Playground, Ticket};
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_script::Route;
-use kvorum_server_protocol::{ClientRequest, Extent, LiveRequest, UpdateTracker};
+use kvorum_server_protocol::{ClientRequest, Extent, UpdateTracker};
 use kvorum_sim::cluster::Operation;
 use tempfile::{TempDir, tempdir};
 

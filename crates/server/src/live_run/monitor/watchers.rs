@@ -7,8 +7,8 @@ use std::mem::replace;
 use std::ops::Bound;
 use std::time::{Duration, Instant};
 
+use kvorum_api::{Watch, WatchTarget};
 use kvorum_raft::store::{Key, Revision, Store, Value};
-use kvorum_script::{Watch, WatchTarget};
 
 use super::changes::RecentChanges;
 use super::responder::Responder;
