@@ -22,7 +22,7 @@ const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// The files and folders that the app is built from. Cargo reruns this script when any of them
 /// changes.
-const SOURCES: [&str; 13] = [
+const SOURCES: [&str; 14] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -33,6 +33,7 @@ const SOURCES: [&str; 13] = [
     "index.html",
     "src",
     "styles",
+    "xtask/meter",
     "xtask/release",
     "xtask/src",
     "xtask/wasm",

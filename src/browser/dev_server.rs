@@ -50,6 +50,14 @@ pub(crate) async fn wait_for_file(link_selector: &str, on_wait: impl FnOnce()) {
     }
 }
 
+/// Waits until the development server has replaced the draft with the whole app.
+#[cfg(not(feature = "extras"))]
+pub(crate) async fn wait_for_whole_app() {
+    while is_missing("/.optimized").await {
+        TimeoutFuture::new(POLL_INTERVAL_MS).await;
+    }
+}
+
 /// Whether the server responds with 404. Any other failure is left for the code that loads the file
 /// to report.
 async fn is_missing(url: &str) -> bool {

@@ -31,6 +31,8 @@ use crate::features::runs::embed::EmbedButton;
 use crate::features::runs::share::ShareDialog;
 use crate::features::runs::share_trace::ShareRecordingDialog;
 use crate::features::shared::student;
+#[cfg(not(feature = "extras"))]
+use crate::features::unbuilt;
 use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};
@@ -53,6 +55,19 @@ impl App {
         let join_addresses = match &class {
             Some(class) if !class.has_ended => class.addresses.clone(),
             _ => Vec::new(),
+        };
+
+        let grading_opening = opening(Dialog::Homework(HomeworkDialog::Grade));
+        let grading = cfg_select! {
+            feature = "extras" => html! {
+                <homework::GradingDialog
+                    session={session()}
+                    opening={grading_opening}
+                    link={state.homework.submission_link.clone()}
+                    collected={state.homework.class_submissions.clone()}
+                />
+            },
+            _ => unbuilt::dialog(self.session(), "Grade submissions", grading_opening),
         };
 
         html! {
@@ -82,12 +97,7 @@ impl App {
                     session={session()}
                     opening={opening(Dialog::Homework(HomeworkDialog::ChallengeBuilder))}
                 />
-                <homework::GradingDialog
-                    session={session()}
-                    opening={opening(Dialog::Homework(HomeworkDialog::Grade))}
-                    link={state.homework.submission_link.clone()}
-                    collected={state.homework.class_submissions.clone()}
-                />
+                { grading }
             </>
         }
     }
@@ -169,7 +179,10 @@ impl App {
             }
             HomeworkDialog::HandIn => html! { <homework::HandInDialog {key} ..student /> },
             HomeworkDialog::Progress => html! { <homework::ProgressDialog {key} ..student /> },
-            HomeworkDialog::Worksheets => html! { <homework::WorksheetDialog {key} {session} /> },
+            HomeworkDialog::Worksheets => cfg_select! {
+                feature = "extras" => html! { <homework::WorksheetDialog {key} {session} /> },
+                _ => unbuilt::dialog(&session, "Printable worksheets", Some(key)),
+            },
             HomeworkDialog::NewAssignment
             | HomeworkDialog::ChallengeBuilder
             | HomeworkDialog::Grade => return None,

@@ -215,7 +215,8 @@ fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
 
     // Open any homework, run, or trace that came with the page.
     files::open_homework_at_startup(session);
-    spawn_local(files::open_embedded_content(session.clone()));
+    #[cfg(feature = "extras")]
+    spawn_local(crate::features::runs::opening::open_embedded_content(session.clone()));
 
     if session.state().lists_runs() {
         // Cache the app for offline use, and render a notice when a new version is ready.

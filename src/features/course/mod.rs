@@ -1,5 +1,6 @@
 //! The course: lessons, challenges, the tour, walkthroughs, homework, and the student's progress.
 
+#[cfg(feature = "extras")]
 pub(crate) mod answer_files;
 pub(crate) mod bar;
 mod buttons;

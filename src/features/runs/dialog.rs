@@ -13,9 +13,12 @@ use crate::features::runs::rows::row_button;
 use crate::features::runs::run_store::{
     DeletedRecord, MAX_UNNAMED_RUNS, StorageError, StoreEntry, format_key,
 };
+#[cfg(feature = "extras")]
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_file_button;
 use crate::features::runs::storage::Storage;
+#[cfg(not(feature = "extras"))]
+use crate::features::unbuilt;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::ui::handles::Handles;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
@@ -67,6 +70,13 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
         typed_name.set(Some(text));
     });
 
+    let save_as = cfg_select! {
+        feature = "extras" => html! {
+            <SaveAs handles={props.handles.clone()} name={name.clone()} status={status.setter()} />
+        },
+        _ => unbuilt::button("Save as…"),
+    };
+
     html! {
         <Dialog
             class="dialog at-top runs"
@@ -85,7 +95,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
                         oninput={on_name}
                     />
                 </label>
-                <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
+                { save_as }
             </div>
             <section class="group">
                 <h3>{ "Earlier runs" }</h3>

@@ -22,11 +22,14 @@ use crate::features::runs::own_lesson::Notes;
 use crate::features::runs::rows::item;
 use crate::features::runs::selection::Selection;
 use crate::features::runs::share_lesson::{SharedLesson, Target};
+#[cfg(feature = "extras")]
 use crate::features::runs::slides::{Slides, StillSource, StillsRow};
 use crate::features::shared::hand_out::{address_field, use_web_page};
 use crate::features::shared::link::{
     MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_rerender,
 };
+#[cfg(not(feature = "extras"))]
+use crate::features::unbuilt;
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
@@ -226,13 +229,34 @@ fn more_ways(
     let save_button = html! {
         <button type="button" class="button" {onclick}>{ "Save as file" }</button>
     };
+    let rows =
+        html! { <>{ qr_code }{ item("File", selection.file_description(), save_button) }</> };
+
+    cfg_select! {
+        feature = "extras" => with_pictures(rows, session, selection, status),
+        _ => html! {
+            <ul role="list" class="lined-list run-list">
+                { rows }
+                <li>{ unbuilt::button("Pictures") }</li>
+            </ul>
+        },
+    }
+}
+
+/// Lists `rows`, followed by the ways to export the selection as pictures.
+#[cfg(feature = "extras")]
+fn with_pictures(
+    rows: Html,
+    session: &Session,
+    selection: &Selection,
+    status: &UseStateSetter<String>,
+) -> Html {
     let working_lesson = selection.lesson.as_ref().filter(|lesson| lesson.mistakes.is_none());
 
     html! {
         <>
             <ul role="list" class="lined-list run-list">
-                { qr_code }
-                { item("File", selection.file_description(), save_button) }
+                { rows }
                 if selection.lesson.is_none() {
                     <StillsRow source={StillSource::on_screen(session)} status={status.clone()} />
                 }
@@ -282,13 +306,19 @@ fn on_save(
 }
 
 /// Renders the *Open a file…* button, which calls `on_close` once the user has chosen some files.
+#[cfg(feature = "extras")]
 pub(crate) fn open_file_button(session: &Session, on_close: Callback<()>) -> Html {
     let session = session.clone();
     let allows_multiple = true;
     file_button("Open a file…", Some(OPENABLE_FILE_TYPES), allows_multiple, move |chosen_files| {
         if !chosen_files.is_empty() {
-            files::open_all(session.clone(), chosen_files);
+            super::opening::open_all(session.clone(), chosen_files);
             on_close.emit(());
         }
     })
+}
+
+#[cfg(not(feature = "extras"))]
+pub(crate) fn open_file_button(_: &Session, _: Callback<()>) -> Html {
+    unbuilt::button("Open a file…")
 }

@@ -6,9 +6,12 @@ use kvorum_render::format::clock::clock_text;
 use yew::{Html, Properties, classes, component, html, use_memo, use_state};
 
 use crate::browser::download::file_name;
+#[cfg(feature = "extras")]
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_file_button;
 use crate::features::shared::link::{Audience, Link, MAX_LINK_BYTES};
+#[cfg(not(feature = "extras"))]
+use crate::features::unbuilt;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
@@ -30,6 +33,13 @@ pub(crate) fn ShareRecordingDialog(props: &Props) -> Html {
     let name = session.exportable().title();
     let on_save = callback(session.clone(), |session, _| session.save_recording());
 
+    let save_as = cfg_select! {
+        feature = "extras" => html! {
+            <SaveAs handles={props.handles.clone()} name={name.clone()} status={status.setter()} />
+        },
+        _ => unbuilt::button("Save as…"),
+    };
+
     html! {
         <Dialog
             class="dialog at-top share"
@@ -49,7 +59,7 @@ pub(crate) fn ShareRecordingDialog(props: &Props) -> Html {
             } else {
                 <p class="problem">{ link_too_long_message() }</p>
             }
-            <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
+            { save_as }
             <div class="dialog-foot">
                 { status_line(&status) }
                 if !session.state().is_live() {

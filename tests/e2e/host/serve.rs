@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
+use std::process::Command;
 
 use driver::serve::{CURL_GET, CURL_SET, DevServer, GET_RESPONSE, SET_RESPONSE, xtask_serve};
 use driver::{Outcome, Page, Window, files};
@@ -111,6 +112,40 @@ async fn a_write_during_a_reload_is_not_overwritten_by_the_browsers_saved_run() 
         page.wait_for_js("a run that is saved again", saved_run_other_than, &[saved_run.await?])
             .await?;
         assert_eq!(curl(CURL_GET).await, GET_RESPONSE);
+        Ok(())
+    };
+    Window::LAPTOP.open_at(&format!("{address}/?speed=1000"), story).await
+}
+
+#[tokio::test]
+#[ignore = "thorough"]
+async fn a_draft_picks_up_the_features_that_it_lacks_without_losing_the_run() -> Outcome {
+    // The whole app is built after the server, so the draft lasts until we let that finish.
+    let folder = files::output_path("draft");
+    install_delayed_server(&folder)?;
+    // Only a target folder without an optimized build starts with a draft.
+    let target = files::output_path("draft-target");
+    let _ = fs::remove_file(target.join("optimized"));
+    let mut command = Command::new(env!("CARGO"));
+    command.args(["xtask", "serve", "--port", "0"]).env("CARGO_TARGET_DIR", target);
+    let mut serve = DevServer::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-draft");
+    let address = serve.wait_for_output("The app is ready: ", 1).await;
+
+    let story = async |page: &Page| {
+        page.submit_set("color", "blue", page.wait_for_leader_except(&[]).await?).await?;
+        page.wait_for_response("set color blue", "success").await?;
+        page.click_menu_item("Saved runs…").await?;
+        page.wait_for_text("Save as…: still being built").await?;
+
+        fs::write(folder.join("built"), "")?;
+        serve.wait_for_output("app: optimized", 1).await;
+        page.click("button", "Save as…: reload to use it").await?;
+        page.wait_until_text_gone("reload to use it").await?;
+
+        page.wait_for_text("color = blue").await?;
+        page.click_menu_item("Saved runs…").await?;
+        page.wait_for_text("Save as…").await?;
+        page.wait_until_text_gone("Save as…:").await?;
         Ok(())
     };
     Window::LAPTOP.open_at(&format!("{address}/?speed=1000"), story).await

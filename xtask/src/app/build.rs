@@ -22,10 +22,10 @@ use crate::tools::{Toolbox, WASM_TARGET, draft, prerequisites, run as run_comman
 pub(crate) const RELEASE_PROFILE: &str = "web";
 
 /// The Cargo arguments that select the Yew app.
-const SELECT_APP: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
+const SELECT_APP: [&str; 4] = ["--package", "kvorum", "--bin", "page"];
 
 /// The paths that a release depends on, besides the module's sources, which Cargo lists for us.
-const RELEASE_INPUTS: [&str; 15] = [
+const RELEASE_INPUTS: [&str; 16] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -38,6 +38,7 @@ const RELEASE_INPUTS: [&str; 15] = [
     "crates/js-wasm",
     "styles",
     "docs/kvorum-light.png",
+    "xtask/meter",
     "xtask/release",
     "xtask/src",
     "xtask/wasm",
@@ -92,16 +93,30 @@ fn assemble_release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Resul
     run_command(release_tool.arg("page").arg(folder).args(options))
 }
 
-/// Returns the command that compiles the app's module with the given Cargo profile.
+/// Returns the command that compiles the app's module with the given Cargo profile. A draft
+/// leaves out a few features.
 pub(crate) fn compile_command(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    cargo_for_app(toolbox, "build", profile)
+    let is_draft = profile != RELEASE_PROFILE && draft::is_enabled(toolbox)?;
+    cargo_for_app(toolbox, "build", if is_draft { "draft" } else { "page" }, profile)
 }
 
 /// Returns a `cargo build` or `cargo test` command for the app. Both get the same settings so that
 /// they can share compiled libraries.
-pub(crate) fn cargo_for_app(toolbox: &Toolbox, subcommand: &str, profile: &str) -> Result<Command> {
+pub(crate) fn cargo_for_app(
+    toolbox: &Toolbox,
+    subcommand: &str,
+    feature: &str,
+    profile: &str,
+) -> Result<Command> {
     let mut command = toolbox.cargo(&[subcommand, "--locked"])?;
-    command.args(SELECT_APP).args(["--profile", profile, "--target", WASM_TARGET]);
+    command.args(SELECT_APP).args([
+        "--features",
+        feature,
+        "--profile",
+        profile,
+        "--target",
+        WASM_TARGET,
+    ]);
     command.args(draft::cargo_argument(toolbox)?);
     if profile == RELEASE_PROFILE {
         set_release_flags(&mut command);
@@ -119,9 +134,7 @@ pub(crate) fn compiled_module_path(toolbox: &Toolbox, profile: &str) -> Result<P
 pub(crate) fn run_bindgen(toolbox: &Toolbox, module_path: &Path) -> Result<BoundModule> {
     let temp_dir = tempfile::tempdir()?;
     let output_folder = temp_dir.path();
-    run_command(
-        WorkspaceTool::Wasm.command(toolbox)?.arg("bind").args([module_path, output_folder]),
-    )?;
+    run_command(WorkspaceTool::Wasm.command(toolbox)?.args([module_path, output_folder]))?;
 
     let script = fs::read_to_string(output_folder.join("page.js"))?;
     let wasm = fs::read(output_folder.join("page_bg.wasm"))?;

@@ -10,7 +10,8 @@ use super::{Toolbox, draft};
 use crate::output::prefix::PrefixedOutput;
 
 /// The packages that are built with the `chores` profile.
-pub(crate) const PACKAGES: [&str; 4] = ["xtask", "xtask-wasm", "xtask-release", "bindgen-tools"];
+pub(crate) const PACKAGES: [&str; 5] =
+    ["xtask", "xtask-wasm", "xtask-meter", "xtask-release", "bindgen-tools"];
 
 /// Creates a `cargo build` or `cargo test` command for the workspace's tools. It always selects all
 /// of them, so that the libraries they share get the same features and are compiled only once.
@@ -23,9 +24,10 @@ pub(crate) fn cargo(toolbox: &Toolbox, subcommand: &str) -> Result<Command> {
 
 #[derive(Clone, Copy)]
 pub(crate) enum WorkspaceTool {
-    /// `xtask/wasm`, which generates the app's bindings and adds fuel metering to the JavaScript
-    /// engine.
+    /// `xtask/wasm`, which generates the app's bindings.
     Wasm,
+    /// `xtask/meter`, which adds fuel metering to the JavaScript engine.
+    Meter,
     /// `xtask/release`, which does the work that only a release needs.
     Release,
 }
@@ -34,6 +36,7 @@ impl WorkspaceTool {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Wasm => "xtask-wasm",
+            Self::Meter => "xtask-meter",
             Self::Release => "xtask-release",
         }
     }

@@ -3,6 +3,7 @@
 //! Assignments and submissions are links, so they open like any other Kvorum URL.
 
 mod form;
+#[cfg(feature = "extras")]
 mod grading;
 pub(crate) mod lesson_check;
 mod menu;
@@ -19,6 +20,7 @@ use kvorum_course::Slug;
 
 use self::student::stored::{assignment_links, first_valid_assignment};
 
+#[cfg(feature = "extras")]
 pub(crate) use self::grading::dialog::GradingDialog;
 pub(crate) use self::menu::HomeworkMenu;
 pub(crate) use self::student::assignment::AssignmentDialog;
@@ -26,6 +28,7 @@ pub(crate) use self::student::hand_in::HandInDialog;
 pub(crate) use self::student::progress_file::ProgressDialog;
 pub(crate) use self::teacher::challenge_builder::ChallengeBuilder;
 pub(crate) use self::teacher::new_assignment::NewAssignmentDialog;
+#[cfg(feature = "extras")]
 pub(crate) use self::teacher::worksheets::WorksheetDialog;
 
 /// What the student's assignment says about one task.

@@ -23,6 +23,7 @@ use crate::features::course::homework::lesson_check::{
     LessonCheck, mistakes_box, use_lesson_check,
 };
 use crate::features::runs::moment::Moment;
+#[cfg(feature = "extras")]
 use crate::features::runs::slides::{StillSource, StillsRow};
 use crate::features::shared::link::{copy_to_clipboard, select_all_on_focus, use_rerender};
 use crate::model::features::programs::ProgramEvent;
@@ -172,6 +173,7 @@ pub(super) fn Embed(Props { session, run_fragment, prefers_run, on_close }: &Pro
 }
 
 /// Renders the row that saves the chosen steps as pictures. A challenge has none.
+#[cfg(feature = "extras")]
 fn stills(frame: &Frame, status: UseStateSetter<String>) -> Option<Html> {
     let steps = frame.steps.clone();
     let source = match &frame.subject {
@@ -185,6 +187,11 @@ fn stills(frame: &Frame, status: UseStateSetter<String>) -> Option<Html> {
         }
     };
     Some(html! { <ul role="list" class="lined-list run-list"><StillsRow {source} {status} /></ul> })
+}
+
+#[cfg(not(feature = "extras"))]
+fn stills(_: &Frame, _: UseStateSetter<String>) -> Option<Html> {
+    Some(crate::features::unbuilt::button("Pictures"))
 }
 
 fn markup_field(markup: String, node_ref: NodeRef) -> Html {

@@ -5,6 +5,7 @@
 //! which `model/features/homework/mod.rs` carries out.
 
 use kvorum_course::{ASSIGNMENT_MARK, Assignment, BadHomework, PracticeSubmission, SubmittedWork};
+#[cfg(feature = "extras")]
 use kvorum_grading::Submissions;
 
 use crate::rc_by_pointer::RcByPointer;
@@ -15,6 +16,7 @@ pub(crate) enum HomeworkEvent {
     /// Adds several submission links that the teacher pasted together.
     PasteSubmissions(Vec<String>),
     /// Adds the submissions that were found in the teacher's files.
+    #[cfg(feature = "extras")]
     AddSubmissions(Submissions),
     ClearSubmissions,
 }
@@ -35,6 +37,7 @@ pub(crate) struct HomeworkState {
     /// The submission that's being graded on its own, without the gradebook, or an empty string.
     pub(crate) submission_link: String,
     /// The submissions in the gradebook.
+    #[cfg(feature = "extras")]
     pub(crate) class_submissions: Option<RcByPointer<Submissions>>,
 }
 
@@ -45,18 +48,28 @@ impl HomeworkState {
     }
 
     /// Opens an assignment for the student, or changes which submissions the teacher is grading.
-    /// Submissions may arrive one at a time, so new ones join those already in the gradebook.
     #[inline(never)]
     pub(crate) fn update(&mut self, event: HomeworkEvent) -> Vec<Request> {
+        if let HomeworkEvent::OpenLink(link) = &event
+            && link.contains(ASSIGNMENT_MARK)
+        {
+            return self.open_assignment(link.clone());
+        }
+
+        #[cfg(feature = "extras")]
+        self.update_submissions(event);
+        vec![Request::OpenDialog(HomeworkDialog::Grade)]
+    }
+
+    /// Submissions may arrive one at a time, so new ones join those already in the gradebook.
+    #[cfg(feature = "extras")]
+    fn update_submissions(&mut self, event: HomeworkEvent) {
         // The components compare the submissions by pointer, so they notice only a new copy.
         let mut class_submissions = self.class_submissions.as_deref().cloned();
         let mut submission_link = String::new();
 
         match event {
             HomeworkEvent::OpenLink(link) => {
-                if link.contains(ASSIGNMENT_MARK) {
-                    return self.open_assignment(link);
-                }
                 if class_submissions.is_some() || needs_gradebook(&link) {
                     class_submissions.get_or_insert_default().paste(&link);
                 } else {
@@ -74,7 +87,6 @@ impl HomeworkState {
 
         self.submission_link = submission_link;
         self.class_submissions = class_submissions.map(RcByPointer::new);
-        vec![Request::OpenDialog(HomeworkDialog::Grade)]
     }
 
     /// Makes `link` the student's assignment. An invalid link doesn't replace the current one.

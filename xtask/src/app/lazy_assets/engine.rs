@@ -27,7 +27,7 @@ pub(super) fn build_js_engine(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let temp_dir = tempfile::tempdir()?;
     let compiled_path = compile(toolbox, "engine")?;
     let metered_path = temp_dir.path().join("engine.wasm");
-    run(WorkspaceTool::Wasm.command(toolbox)?.arg("meter").args([&compiled_path, &metered_path]))?;
+    run(WorkspaceTool::Meter.command(toolbox)?.args([&compiled_path, &metered_path]))?;
 
     let module = fs::read(metered_path)?;
     let size = module.len();

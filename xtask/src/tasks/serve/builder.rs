@@ -60,15 +60,14 @@ impl Builder {
 
         let mut cache = self.lock_cache();
         let output = PrefixedOutput::new("app");
-        output.print("optimizing the app (searches and rebuilds will be slow until this finishes)");
+        output.print("optimizing the app, and adding grading, exports, and opening files");
 
         let toolbox = self.toolbox.with_low_priority().without_drafts();
         self.compile_app_and_bindgen(&toolbox)?;
         self.server.replace_module(self.bound_module(&toolbox, &mut cache)?);
         draft::disable(&toolbox)?;
 
-        output
-            .print("optimized. Searches are now faster. Reload the app to speed up rewinding too.");
+        output.print("optimized. Reload the app to use all of it. Your run is kept.");
         Ok(())
     }
 

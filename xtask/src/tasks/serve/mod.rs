@@ -211,4 +211,24 @@ mod tests {
         let mismatched: Vec<_> = with_xtask.difference(&with_trunk).collect();
         assert!(mismatched.is_empty(), "Trunk compiles these differently: {mismatched:#?}");
     }
+
+    #[test]
+    fn the_build_after_a_draft_reuses_its_libraries() {
+        let toolbox = Toolbox::without_tools(&crate::repository().unwrap());
+        let dependencies = |feature| {
+            let flags = ["--package=kvorum", feature, "--edges=no-dev", "--target", WASM_TARGET];
+            toolbox.dependency_tree(flags).unwrap()
+        };
+        let draft = dependencies("--features=draft");
+
+        assert!(!draft.iter().any(|line| line.starts_with("zip ")), "{draft:#?}");
+
+        // The app changes, of course, and `crc32fast` takes only a second, along with its users.
+        let is_expected =
+            |line: &&String| line.starts_with("kvorum ") || line.starts_with("crc32fast ");
+        let whole = dependencies("--features=page");
+        let recompiled: Vec<_> =
+            draft.difference(&whole).filter(|line| !is_expected(line)).collect();
+        assert!(recompiled.is_empty(), "add their features to the draft: {recompiled:#?}");
+    }
 }

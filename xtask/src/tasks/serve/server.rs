@@ -29,6 +29,9 @@ use crate::app::{lazy_assets, postprocess};
 const BUILD_ROUTE: &str = "/.build";
 const RELOAD_POLL_INTERVAL_MS: u32 = 500;
 
+/// A draft polls this route, which responds with 404 until the optimized build has replaced it.
+const OPTIMIZED_ROUTE: &str = "/.optimized";
+
 /// Tells the app that the backend isn't ready, so that the app keeps its own run when it does
 /// connect (see `src/browser/dev_server.rs`).
 const BACKEND_BUILDING_TAG: &str = "<meta name=\"kvorum-hub-building\">\n";
@@ -85,6 +88,8 @@ struct Site {
     /// A fingerprint of `html` and `files`, as they were when they were published.
     build_id: String,
     files: Arc<Files>,
+    /// Whether the optimized build has replaced the draft in `files`.
+    is_optimized: bool,
     lazy_assets: Arc<Files>,
     backend: BackendState,
     /// Whether a tab had to wait for the backend and hasn't handed over its run yet.
@@ -139,7 +144,9 @@ impl Server {
     /// Serves another build of the same sources under the existing file names. Open tabs don't
     /// reload, but the workers for their next search fetch the new module.
     pub(super) fn replace_module(&self, module: &BoundModule) {
-        module.replace_in(Arc::make_mut(&mut self.site().files));
+        let mut site = self.site();
+        module.replace_in(Arc::make_mut(&mut site.files));
+        site.is_optimized = true;
     }
 
     pub(super) fn publish_lazy_assets(&self, files: Files) {
@@ -184,6 +191,10 @@ impl Server {
         if request.path == BUILD_ROUTE {
             let build_id = self.site().build_id.clone();
             return respond(OK, TEXT, build_id.as_bytes());
+        }
+        if request.path == OPTIMIZED_ROUTE {
+            let is_optimized = self.site().is_optimized;
+            return respond(if is_optimized { OK } else { NOT_FOUND }, TEXT, b"");
         }
         if request.path == STATUS_ROUTE {
             let status = self.site().status.clone();

@@ -133,7 +133,7 @@ pub(crate) fn wasm_bindgen_test(toolbox: &Toolbox, profile: &str) -> Result<Comm
     let file = folder.join("webdriver.json");
     fs::write(&file, capabilities.to_string()).context("Couldn't write webdriver.json.")?;
 
-    let mut command = cargo_for_app(toolbox, "test", profile)?;
+    let mut command = cargo_for_app(toolbox, "test", "page", profile)?;
     // The runner uses the first of these that's set, so a user's own setting could override ours.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER").env_remove("CHROMEDRIVER");
     command.env(browser.brand.driver_variable(), &browser.driver);

@@ -4,8 +4,9 @@ use anyhow::Result;
 
 use super::job::Job;
 use super::{browsers, clippy, commands, go, linters, native, standard_tools};
-use crate::app::build::build_release;
+use crate::app::build::{build_release, cargo_for_app};
 use crate::install_check;
+use crate::tasks::serve::DEFAULT_PROFILE;
 use crate::tools::prerequisites::Prerequisite::{self, OtherBrowsers, Rust, System, Unix};
 use crate::tools::prerequisites::{for_release_build, for_trunk, rust_target, tools};
 use crate::tools::rust::ToolchainComponent::{Clippy, Rustfmt};
@@ -208,6 +209,15 @@ pub(super) const STEPS: &[Step] = &[
         has_tests: true,
         needs: for_oldest_trunk,
         run: standard_tools::serve_with_oldest_trunk,
+    },
+    Step {
+        name: "draft",
+        description: "check that the app compiles without the features that a draft leaves out",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        has_tests: false,
+        needs: || vec![rust_target(WASM_TARGET)],
+        run: |job| job.log.run(&mut cargo_for_app(job.toolbox, "build", "draft", DEFAULT_PROFILE)?),
     },
     Step {
         name: "rustdoc",

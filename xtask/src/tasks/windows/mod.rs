@@ -43,7 +43,8 @@ pub(crate) struct Options {
 pub(crate) fn clippy_command(toolbox: &Toolbox, features: Option<&str>) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
-    for package in ["kvorum", "kvorum-cli", "kvorum-lab", "xtask", "xtask-release", "xtask-wasm"] {
+    let tools = ["xtask", "xtask-meter", "xtask-release", "xtask-wasm"];
+    for package in ["kvorum", "kvorum-cli", "kvorum-lab"].into_iter().chain(tools) {
         command.args(["--package", package]);
     }
     command.args(features).arg("--").args(rust::lint_level_arguments());

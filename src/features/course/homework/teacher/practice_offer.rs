@@ -1,7 +1,9 @@
 //! The part of the assignment form in which a teacher adds a practice set.
 
 use kvorum_course::{AssignedSet, PASSING_PERCENT, Part, PracticeWorksheet};
+#[cfg(feature = "extras")]
 use kvorum_export::lesson::sheet::Reader;
+#[cfg(feature = "extras")]
 use kvorum_export::lesson::sheet::practice::practice_sheet;
 use kvorum_practice::{DEFAULT_COUNT, Kind, Kinds, MAX_HOMEWORK_COUNT};
 use yew::{Html, Properties, UseStateHandle, component, html, use_state_eq};
@@ -116,24 +118,13 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
         Ok(set) => (set, form.worksheet_error.clone()),
         Err(message) => (None, Some(message)),
     };
-    let disabled = set.is_none();
 
     let on_count = callback(form.clone(), |form, count| {
         form.set(PracticeSetForm { count, ..PracticeSetForm::clone(form) });
     });
-    let title = assignment_title.to_string();
-    let on_save = callback(form.clone(), move |form, reader: Reader| {
-        let Some(set) = &set else { return };
-        let prefix = if reader == Reader::Teacher { "practice-with-key" } else { "practice" };
-        let file = file_name(prefix, &title, "html");
-        let result = PracticeWorksheet::of(&set.problems())
-            .map(|sheet| download(&file, practice_sheet(&sheet, reader)));
-        let worksheet_error = result.err().map(|error| error.to_string());
-        form.set(PracticeSetForm { worksheet_error, ..PracticeSetForm::clone(form) });
-    });
-    let save_button = |label: &'static str, reader: Reader| {
-        let onclick = on_save.reform(move |_| reader);
-        html! { <button type="button" class="button" {disabled} {onclick}>{ label }</button> }
+    let save_buttons = cfg_select! {
+        feature = "extras" => worksheet_buttons(form, set, assignment_title),
+        _ => crate::features::unbuilt::button("Save worksheet"),
     };
 
     html! {
@@ -152,8 +143,7 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
                         oninput={on_count.reform(field_value)}
                     />
                 </label>
-                { save_button("Save worksheet", Reader::Student) }
-                { save_button("Save with answer key", Reader::Teacher) }
+                { save_buttons }
             </div>
             { problem_alert(error.as_deref()) }
             <small>
@@ -163,6 +153,36 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
                     exams because the student's browser knows the answers.") }
             </small>
             <NewSetButton form={form.clone()} />
+        </>
+    }
+}
+
+#[cfg(feature = "extras")]
+fn worksheet_buttons(
+    form: &UseStateHandle<PracticeSetForm>,
+    set: Option<AssignedSet>,
+    assignment_title: &str,
+) -> Html {
+    let disabled = set.is_none();
+    let title = assignment_title.to_string();
+    let on_save = callback(form.clone(), move |form, reader: Reader| {
+        let Some(set) = &set else { return };
+        let prefix = if reader == Reader::Teacher { "practice-with-key" } else { "practice" };
+        let file = file_name(prefix, &title, "html");
+        let result = PracticeWorksheet::of(&set.problems())
+            .map(|sheet| download(&file, practice_sheet(&sheet, reader)));
+        let worksheet_error = result.err().map(|error| error.to_string());
+        form.set(PracticeSetForm { worksheet_error, ..PracticeSetForm::clone(form) });
+    });
+    let save_button = |label: &'static str, reader: Reader| {
+        let onclick = on_save.reform(move |_| reader);
+        html! { <button type="button" class="button" {disabled} {onclick}>{ label }</button> }
+    };
+
+    html! {
+        <>
+            { save_button("Save worksheet", Reader::Student) }
+            { save_button("Save with answer key", Reader::Teacher) }
         </>
     }
 }

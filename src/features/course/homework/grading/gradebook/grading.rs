@@ -10,8 +10,8 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, UseStateSetter, hook, use_effect_with, use_memo, use_state};
 
 use super::Props;
+use super::programs::{GradingError, VerdictCache, grade_programs};
 use crate::features::course::homework::grading::dialog::EVENTS_PER_SLICE;
-use crate::features::programs::trials::{self, GradingError, VerdictCache};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
@@ -130,7 +130,7 @@ impl GradingJob {
             !self.is_canceled.get()
         };
 
-        trials::grade_programs(
+        grade_programs(
             grader,
             (&self.collected.answers, &*self.verdicts),
             &self.session,

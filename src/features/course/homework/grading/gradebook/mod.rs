@@ -8,6 +8,7 @@ mod decisions;
 mod export;
 mod flagged;
 mod grading;
+mod programs;
 mod saved_points;
 mod sheet;
 mod struggles;
