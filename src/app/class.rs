@@ -40,11 +40,7 @@ impl App {
             Some(GuideContent::AfterLesson(..)) => state.plan_prompt().unwrap_or_default().into(),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if state.shows_blackboard() => String::new(),
-            _ if state.shows_story()
-                && let Some(page) = &self.view_cache.view.story =>
-            {
-                for_all(&page.text)
-            }
+            _ if let Some(page) = state.story_page() => for_all(&page.text),
             _ if !state.appearance.has_caption() => String::new(),
             _ => state.with_client_name(self.view_cache.beat.as_ref(), "The host"),
         };

@@ -5,6 +5,7 @@
 
 use std::rc::Rc;
 
+use kvorum_course::demonstrations::Move;
 use kvorum_course::{Lesson, Walkthrough, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
@@ -63,6 +64,8 @@ pub(crate) enum Event {
     /// [`Event::Why`].
     ShortWhy(NodeId, Question),
     Demonstrate(Demonstration),
+    /// Moves through the demonstration with clients that's in progress.
+    Story(Move),
     /// Replaces the cluster with a new one, and then applies an input that sets it up, if any. It's
     /// a single event so that the setup can't reach the old cluster while the user is being asked.
     NewCluster(ClusterConfig, Option<Box<Input>>),

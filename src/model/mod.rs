@@ -104,6 +104,8 @@ pub(crate) struct AppState {
     plan_end: Option<PlanPosition>,
     /// The run that the one on screen replaced, kept so that the user can go back to it.
     previous: Option<PreviousRun>,
+    /// The place in a demonstration whose run was closed, in case that run is opened again.
+    interrupted_story: Option<String>,
     pub(crate) appearance: Appearance,
     pub(crate) panels: Panels,
     pub(crate) main_view: MainView,
@@ -196,6 +198,7 @@ impl AppState {
             Event::Why(node, question) => self.explain(node, question),
             Event::ShortWhy(node, question) => self.explain_briefly(node, question),
             Event::Demonstrate(demonstration) => self.start_demonstration(demonstration),
+            Event::Story(story_move) => self.move_story(story_move),
             Event::NewCluster(config, setup) => self.start_new_cluster(config, setup),
             Event::RepairStore => self.repair_store(),
             Event::Appearance(message) => self.change_appearance(message),
@@ -318,6 +321,7 @@ impl AppState {
     /// event can start or finish loading a run, so the loading state is updated before each one.
     fn drain_ready_events(&mut self) {
         loop {
+            self.resume_story();
             self.reconcile_origin();
             if self.server.exists() {
                 self.reconcile_server();

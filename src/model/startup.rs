@@ -323,6 +323,7 @@ impl AppState {
             plan: None,
             plan_end: None,
             previous: None,
+            interrupted_story: None,
             appearance,
             panels: Default::default(),
             main_view: Default::default(),
@@ -433,8 +434,8 @@ impl AppState {
 
         self.start_blackboard();
         self.resume_plan();
-        if has_saved_run && let Some(place) = self.startup.stored(StorageKey::Demonstration) {
-            self.playground.expect_story(place.to_string());
+        if has_saved_run {
+            self.interrupted_story = self.startup.stored(StorageKey::Demonstration).map(Into::into);
         }
         let resumes_lesson = self.start_or_resume_guide(has_saved_run);
         self.connect_to_server(resumes_lesson);

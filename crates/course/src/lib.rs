@@ -9,6 +9,7 @@
 //! - `course_file/` parses the files of lessons and challenges.
 //! - `catalog/` lists the built-in lessons, challenges, counterexamples, and incidents.
 //! - `lesson/` takes a student through a lesson.
+//! - [`demonstrations`] leads a lecturer through a show on their own cluster.
 //! - `walkthrough/` records, shares, and stores a teacher's own lessons.
 //! - `challenge/` grades and builds challenges, and `attempt/` follows a student's work on one.
 //! - `exercises/` has the programming exercises, and `protocols/` has the alternatives to Raft.
@@ -73,6 +74,7 @@ mod attempt;
 mod catalog;
 mod challenge;
 mod course_file;
+pub mod demonstrations;
 mod exercises;
 mod help_search;
 mod homework;

@@ -106,7 +106,6 @@ impl Playground {
             comparison: self.context.comparison.as_ref().map(|comparison| comparison.view(run)),
             progress: self.progress(),
             script: self.script_progress(),
-            story: self.context.story.as_ref().map(|story| story.page(self)),
             clock: ClockView {
                 now: self.now(),
                 playing: self.playing,
@@ -121,11 +120,6 @@ impl Playground {
             self.show_real_clients(&mut view);
         }
         view
-    }
-
-    /// Whether a demonstration with clients is in progress.
-    pub fn has_story(&self) -> bool {
-        self.context.story.is_some()
     }
 
     /// The name on a client's card. A simulated client keeps it for a while after it's removed.

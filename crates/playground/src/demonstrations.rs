@@ -2,9 +2,7 @@
 //!
 //! A demonstration consists of ordinary actions, so it's recorded, shared, and undone like anything
 //! else. This module performs the opening step, and `director/suggestions/guidance.rs` suggests the
-//! rest. The demonstrations with clients have more steps, which `story/` leads through.
-
-mod steps;
+//! rest. The `course` crate leads through the demonstrations with clients.
 
 use std::fmt;
 use std::rc::Rc;
@@ -13,12 +11,12 @@ use kvorum_raft::{Node, NodeId, majority};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Cluster, Hop};
 
-pub use self::steps::{IDS, id, named, rehearse, running, step_count, steps, stops_of_run};
 use crate::director::{
-    Demonstration, Director, Extension, Guidance, Guide, differs_only_in_extensions, partition,
+    Demonstration, Director, Extension, Guidance, Guide, differs_only_in_extensions,
+    majority_exists, narrated_requests, partition, working_leader,
 };
 use crate::history::branch::Destination;
-use crate::{Input, Playground, Problem, story};
+use crate::{Input, Playground, Problem};
 
 /// The reason why a demonstration didn't start.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,10 +55,24 @@ pub fn starting_leader(playground: &Playground) -> Option<NodeId> {
     guide(playground)?.replaceable_leader()
 }
 
-/// Whether [`Demonstration::OF_CLIENTS`] can start now, even in the middle of one of them.
+/// Whether the user is free to try a demonstration, even in the middle of another.
 #[inline(never)]
-pub fn can_start_story(playground: &Playground) -> bool {
-    guide_if_free(playground).is_some() && story::is_healthy(playground.cluster())
+pub fn is_free(playground: &Playground) -> bool {
+    guide_if_free(playground).is_some()
+}
+
+/// Whether the latest actions have played out, and the captions have said so.
+pub fn is_settled(playground: &Playground) -> bool {
+    // No caption covers the time in which a response travels back to its client.
+    let cluster = playground.cluster();
+    let has_request = narrated_requests(cluster, playground.scene().real_clients).next().is_some();
+    if has_request || next_step(playground) == Some(Guidance::Watch) {
+        return false;
+    }
+
+    // Without a majority, the elections and their captions never end.
+    !majority_exists(cluster)
+        || (working_leader(cluster).is_some() && !playground.director.is_narrating())
 }
 
 /// The next step of the demonstration in progress, if there is one.
@@ -114,7 +126,7 @@ pub fn writes_taken_back(playground: &Playground, demonstration: Demonstration) 
     playground.history().event_index.writes_after(start)
 }
 
-/// Performs a demonstration's opening actions as a single undo step.
+/// Performs a classic demonstration's opening actions as a single undo step.
 #[inline(never)]
 pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Result<(), StartError> {
     // Like a fork, a demonstration needs a run that has finished opening or seeking.
@@ -126,12 +138,11 @@ pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Resul
         Demonstration::TwoLeaders => split_off_leader(playground, leader?)?,
         Demonstration::LostWrite => crash_with_write(playground, leader?)?,
         Demonstration::RisingTerms => kill_majority(playground, leader?)?,
-        Demonstration::LostUpdate => start_story(playground, &story::LOST_UPDATE)?,
-        Demonstration::FrozenHolder => start_story(playground, &story::FROZEN_HOLDER)?,
-        Demonstration::HalfTransfer => start_story(playground, &story::HALF_TRANSFER)?,
-        _ if !is_offered => return Err(StartError::Unavailable),
-        Demonstration::ReplaySplit => replay_split(playground)?,
-        Demonstration::WithoutPreVote => playground.act_all(&[turn_off(Extension::PreVote)])?,
+        Demonstration::ReplaySplit if is_offered => replay_split(playground)?,
+        Demonstration::WithoutPreVote if is_offered => {
+            playground.act_all(&[turn_off(Extension::PreVote)])?;
+        }
+        _ => return Err(StartError::Unavailable),
     }
 
     playground.revision += 1;
@@ -140,16 +151,9 @@ pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Resul
     Ok(())
 }
 
-fn start_story(playground: &mut Playground, plot: &'static story::Plot) -> Result<(), StartError> {
-    if !can_start_story(playground) {
-        return Err(StartError::Unavailable);
-    }
-    Ok(story::start(playground, plot)?)
-}
-
-/// Returns the guide that suggests the classic demonstrations, unless one with clients is running.
+/// Returns the guide that suggests the classic demonstrations, unless a conductor leads the user.
 fn guide(playground: &Playground) -> Option<Guide<'_>> {
-    if playground.has_story() { None } else { guide_if_free(playground) }
+    if playground.has_conductor() { None } else { guide_if_free(playground) }
 }
 
 /// Returns `None` if the user isn't free to try a demonstration or a property has been violated.

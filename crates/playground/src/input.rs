@@ -17,7 +17,7 @@ use kvorum_sim::program::Failure;
 use crate::formats::{ArchivedBranch, SavedRun};
 use crate::history::{Introduction, Limit, Program};
 use crate::permission::Permission;
-use crate::view::{Landmark, Speed, Spot, StoryMove};
+use crate::view::{Landmark, Speed, Spot};
 
 /// A command for a playground, usually from the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,8 +39,6 @@ pub enum Input {
     /// Executes a script command. If it's a request or a wait, plays until it completes and then
     /// pauses.
     Follow(Command),
-    /// Moves through the demonstration with clients that's in progress.
-    Story(StoryMove),
     /// Resumes playback.
     Play,
     Pause,
@@ -140,7 +138,7 @@ impl Input {
             Self::Pin(false) | Self::Compare(None) | Self::GiveUp => InputClass::Playback,
             Self::Seek(_) | Self::SeekEnd | Self::Return(_) | Self::Branch(_) => InputClass::Seek,
             Self::Act(_) | Self::Together(_) | Self::Follow(_) => InputClass::AtInstant,
-            Self::Outside { .. } | Self::Story(_) => InputClass::AtInstant,
+            Self::Outside { .. } => InputClass::AtInstant,
             Self::Step | Self::StepBack | Self::Undo | Self::Fork => InputClass::AtInstant,
             Self::Next(_) | Self::Previous(_) => InputClass::AtInstant,
             Self::Compare(Some(_)) | Self::Pin(true) => InputClass::AtInstant,

@@ -12,11 +12,15 @@
 //! - [`view`] defines the plain data structures that the app draws, and [`projection`] fills them
 //!   in from the cluster.
 //! - [`director`] chooses the captions and controls playback at the *Auto* speed setting.
-//! - [`demonstrations`] starts the examples that a lecturer can show with one click.
+//! - [`demonstrations`] starts the classic examples that a lecturer can show with one click.
 //! - [`jobs`] handles work that takes longer than a frame, such as finding the causes of an event.
 //!   It splits the work into small steps to keep the app responsive.
 //! - [`formats`] turns runs into files, links, and exports.
 //! - [`gateway`] executes requests to the HTTP API.
+
+// The viewer of the director's tests is also compiled into `course`, so it uses this crate's name.
+#[cfg(test)]
+extern crate self as kvorum_playground;
 
 mod accessors;
 pub mod demonstrations;
@@ -32,7 +36,6 @@ pub mod projection;
 pub mod real_clients;
 mod reducer;
 mod served;
-mod story;
 pub mod view;
 mod view_source;
 
@@ -65,6 +68,7 @@ pub use jobs::storyboard::StoryboardJob;
 pub use permission::Permission;
 pub use projection::DiffBase;
 pub use reducer::by_hand::HeldEvents;
+pub use reducer::conductor::Conductor;
 pub use reducer::outside::OutsideAnswer;
 pub use reducer::programs::ProgramChange;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
@@ -105,8 +109,6 @@ pub struct Playground {
     /// The position to catch up with, if this playground is mirroring another one.
     mirror_target: Option<MirrorTarget>,
     remarks: Remarks,
-    /// The place in a demonstration whose run was replaced, in case that run is opened again.
-    interrupted_story: Option<String>,
     /// Never more than [`EVENTS_PER_ADVANCE`].
     events_per_advance: u32,
 }
@@ -143,7 +145,6 @@ impl Playground {
             real_clients: real_clients::Reports::default(),
             mirror_target: None,
             remarks: Remarks::default(),
-            interrupted_story: None,
             events_per_advance: EVENTS_PER_ADVANCE,
         }
     }
@@ -182,11 +183,7 @@ impl Playground {
 
     /// Checks that an input is allowed right now, and dispatches it to its handler.
     fn reduce(&mut self, input: Input) -> Result<(), Problem> {
-        self.admit_or_report(&input)?;
-
-        if let Some(remark) = &mut self.remarks.latest {
-            remark.is_latest = false;
-        }
+        self.begin_input(&input)?;
 
         match input {
             Input::Advance(_) => {}
@@ -202,7 +199,6 @@ impl Playground {
                 self.send_outside_request(ticket, operation, via, client)?;
             }
             Input::Follow(command) => self.run_lesson_command(command)?,
-            Input::Story(story_move) => story::apply(self, story_move)?,
             Input::Play => self.set_playing(true),
             Input::Pause => self.set_playing(false),
             Input::Step => self.step_with_remark()?,
@@ -255,13 +251,18 @@ impl Playground {
         Ok(())
     }
 
-    /// Checks that an input is allowed right now. If a console line isn't, prints the reason there.
-    fn admit_or_report(&mut self, input: &Input) -> Result<(), Problem> {
+    /// Checks that an input is allowed right now, and marks the previous one's remark as old. If a
+    /// console line isn't allowed, prints the reason there.
+    fn begin_input(&mut self, input: &Input) -> Result<(), Problem> {
         if let Err(problem) = self.admit_input(input) {
             if let Input::Console(line) = input {
                 self.print_rejected_line(line, &problem);
             }
             return Err(problem);
+        }
+
+        if let Some(remark) = &mut self.remarks.latest {
+            remark.is_latest = false;
         }
         Ok(())
     }

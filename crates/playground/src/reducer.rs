@@ -20,6 +20,7 @@
 //! | `chain` | Discarding old history by starting a new run from a checkpoint |
 //! | `commands` | Console lines, scripts, and lesson commands |
 //! | `comparing` | Showing the source's comparison or pin in a mirror |
+//! | `conductor` | Being led through a run from outside |
 //! | `following` | Staying in sync with another playground that has the same run |
 //! | `job_control` | Explanations, bisections, and reruns |
 //! | `navigation` | Seeking and branching |
@@ -33,6 +34,7 @@ pub(super) mod by_hand;
 pub(super) mod chain;
 mod commands;
 mod comparing;
+pub(super) mod conductor;
 pub(super) mod console;
 pub(super) mod context;
 pub(super) mod following;

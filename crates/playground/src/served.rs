@@ -14,7 +14,7 @@ use kvorum_sim::cluster::Cluster;
 use crate::director::explain_missing_majority;
 use crate::gateway::{check_commits, unsupported_by_programs};
 use crate::projection::program::{latest_store, store_of};
-use crate::{Input, Playground, story};
+use crate::{Input, Playground, Spot};
 
 #[doc(hidden)]
 impl Playground {
@@ -68,13 +68,17 @@ impl Playground {
             Input::Undo => self.before_last_action().map(|spot| spot.position),
             Input::Branch(branch) => self.last_position_shared_with(*branch),
             Input::Return(spot) => self.last_position_shared_with(spot.branch),
-            Input::Story(story_move) => story::destination(self, *story_move).and_then(|spot| {
-                Some(self.last_position_shared_with(spot.branch)?.min(spot.position))
-            }),
             _ => None,
         };
 
         fork_point.map_or(0, |position| self.history().event_index.writes_after(position))
+    }
+
+    /// How many of those writes would be rolled back by going to `spot` and acting there.
+    pub fn writes_lost_at(&self, spot: Spot) -> u64 {
+        let shared = self.last_position_shared_with(spot.branch);
+        shared
+            .map_or(0, |shared| self.history().event_index.writes_after(shared.min(spot.position)))
     }
 
     /// The index of the last entry that the served store has applied. It's `None` for a program.

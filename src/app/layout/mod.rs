@@ -328,10 +328,8 @@ impl App {
         if let Some(subject) = state.followed_subject() {
             return subject;
         }
-        if let Some(page) = &self.view_cache.view.story
-            && state.shows_story()
-        {
-            return page.subject.clone();
+        if let Some(page) = state.story_page() {
+            return page.subject;
         }
         if state.appearance.screen.is_slide()
             && self.guide.content().is_none()

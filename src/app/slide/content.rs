@@ -1,8 +1,8 @@
 //! Chooses what a slide's band says. It has room for one paragraph, so an explanation replaces its
 //! question instead of following it.
 
+use kvorum_course::demonstrations::Page;
 use kvorum_course::{Caption, Outcome, Question, StepProblem};
-use kvorum_playground::view::StoryPage;
 use kvorum_render::format::sentences::{abridged, sentence};
 use kvorum_render::format::words::NO_CAPTION;
 
@@ -60,7 +60,7 @@ impl BandContent {
         Self { paragraph, choices: Vec::new(), remark: None, phase }
     }
 
-    pub(super) fn of_story(page: &StoryPage, narration: String, is_playing: bool) -> Self {
+    pub(super) fn of_story(page: &Page, narration: String, is_playing: bool) -> Self {
         let needs_narration = needs_caption(page, is_playing);
         Self {
             remark: needs_narration.then_some(Remark { text: narration, is_problem: false }),

@@ -109,7 +109,7 @@ impl App {
         let view = &self.view_cache.view;
         let narration = brief(&state.with_client_name(self.view_cache.beat.as_ref(), "You"));
         let guide = self.guide.content();
-        let content = match (guide, &view.story) {
+        let content = match (guide, state.story_page()) {
             (Some(GuideContent::Lesson(caption, _) | GuideContent::AfterLesson(caption, _)), _) => {
                 BandContent::of_lesson(caption, narration)
             }
@@ -120,10 +120,8 @@ impl App {
             }
             // The blackboard has its own text.
             (None, _) if state.shows_blackboard() => BandContent::default(),
-            (None, Some(page)) if state.shows_story() => {
-                BandContent::of_story(page, narration, view.clock.playing)
-            }
-            (None, _) => BandContent::of_run(narration, view.clock.playing),
+            (None, Some(page)) => BandContent::of_story(&page, narration, view.clock.playing),
+            (None, None) => BandContent::of_run(narration, view.clock.playing),
         };
 
         let address = guide.and_then(GuideContent::course_address);

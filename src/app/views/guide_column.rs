@@ -80,7 +80,7 @@ impl App {
     #[inline(never)]
     fn story_panel(&self, state: &AppState) -> Html {
         let ViewCache { view, beat, .. } = &self.view_cache;
-        let Some(page) = view.story.clone() else { return Html::default() };
+        let Some(page) = state.story_page() else { return Html::default() };
 
         let caption = needs_caption(&page, view.clock.playing)
             .then(|| brief(&state.with_client_name(beat.as_ref(), "You")));
@@ -94,7 +94,7 @@ impl App {
         let subject = guide::step_subject(self.guide.content());
         let step = match self.guide.content() {
             Some(GuideContent::Lesson(caption, _)) => caption.number,
-            _ => self.view_cache.view.story.as_ref().map_or(0, |page| page.number),
+            _ => state.story_page().map_or(0, |page| page.number),
         };
         let is_about_entries = subject.progress || !subject.entries.is_empty();
 

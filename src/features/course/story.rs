@@ -1,6 +1,7 @@
 //! One step of a demonstration with clients, in the guide's panel.
 
-use kvorum_playground::view::{StoryPage, Subject};
+use kvorum_course::demonstrations::Page;
+use kvorum_playground::view::Subject;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::features::course::bar::on_keydown;
@@ -12,7 +13,7 @@ use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) page: StoryPage,
+    pub(crate) page: Page,
     /// What has just happened. The panel takes the place of the caption's line.
     pub(crate) caption: Option<String>,
     pub(crate) is_playing: bool,
@@ -21,7 +22,7 @@ pub(crate) struct Props {
 
 /// Whether the caption is shown below the page. Between the steps' moments and off the script, the
 /// page says nothing about the run. Nor does it explain what happens when the lecturer plays on.
-pub(crate) fn needs_caption(page: &StoryPage, is_playing: bool) -> bool {
+pub(crate) fn needs_caption(page: &Page, is_playing: bool) -> bool {
     page.subject == Subject::default() || is_playing
 }
 
@@ -52,7 +53,7 @@ pub(crate) fn StoryPanel(Props { page, caption, is_playing, session }: &Props) -
                     type="button"
                     class="button"
                     title="Back to the previous step (PgUp)"
-                    disabled={!page.can_go_back}
+                    disabled={page.number == 1}
                     onclick={on_click(on_request, GuideRequest::Back)}
                 >
                     { "Back" }

@@ -242,7 +242,7 @@ impl AppState {
 
         // While the run is loading, its demonstration has yet to come back.
         if !self.is_loading() {
-            self.store(StorageKey::Demonstration, self.playground.story_place());
+            self.store(StorageKey::Demonstration, self.story_place());
         }
     }
 

@@ -1,7 +1,7 @@
 //! Asks the user to confirm an event that could harm HTTP clients, either by rolling back writes
 //! that were already acknowledged or by changing a live store.
 
-use kvorum_playground::view::StoryMove;
+use kvorum_course::demonstrations::{Move, destination};
 use kvorum_playground::{Input, demonstrations};
 use kvorum_practice::Watch;
 use kvorum_raft::store::Key;
@@ -77,7 +77,7 @@ impl AppState {
 
         let is_forward = match self.unconfirmed_event.as_ref()? {
             Event::Guide(GuideRequest::TurnToPart(position)) => self.is_ahead_in_plan(*position),
-            Event::Input(Input::Story(story_move)) => *story_move == StoryMove::Next,
+            Event::Story(story_move) => *story_move == Move::Next,
             _ => return None,
         };
         Some(if is_forward { GuideRequest::Next } else { GuideRequest::Back })
@@ -235,6 +235,9 @@ impl AppState {
             }
             Event::Demonstrate(demonstration) => {
                 demonstrations::writes_taken_back(playground, *demonstration)
+            }
+            Event::Story(story_move) => {
+                playground.writes_lost_at(destination(playground, *story_move)?)
             }
             Event::Key(Shortcut::Undo | Shortcut::StartOver | Shortcut::Back)
             | Event::NewCluster(..) => return Some(self.loss_of_all_writes()),

@@ -22,7 +22,7 @@ fn may_replace_run(input: &Input) -> bool {
 }
 
 /// Formats the playground's error as a sentence for the user.
-fn error_message(problem: Problem) -> String {
+pub(super) fn error_message(problem: Problem) -> String {
     sentence(&problem.to_string())
 }
 
@@ -35,7 +35,12 @@ impl AppState {
     /// Applies an input from the user, and shows a notice if it's rejected. If it's accepted, any
     /// notice about an earlier rejection is removed.
     pub(in crate::model) fn apply_or_notify(&mut self, input: Input) {
-        match self.apply_for_user(input) {
+        let result = self.apply_for_user(input);
+        self.report_result(result);
+    }
+
+    pub(super) fn report_result(&mut self, result: Result<(), String>) {
+        match result {
             Ok(()) => {
                 self.notice.take_if(|notice| notice.expiry == Some(Expiry::AcceptedAction));
             }
@@ -46,9 +51,7 @@ impl AppState {
     /// Applies an input from the user. Unlike [`AppState::apply`], this also schedules a save and
     /// treats the run as the user's own once they've acted on it.
     pub(in crate::model) fn apply_for_user(&mut self, input: Input) -> Result<(), String> {
-        self.main_view.note = Note::default();
-        self.saving.is_due = true;
-        self.cancel_auto_resume(&input);
+        self.on_user_input(&input);
 
         if matches!(input, Input::Play) && self.needs_manual_steps() {
             // Release the held timers and messages, or else nothing would play.
@@ -86,6 +89,12 @@ impl AppState {
         if let Some(setup) = setup {
             self.apply_or_notify(*setup);
         }
+    }
+
+    pub(super) fn on_user_input(&mut self, input: &Input) {
+        self.main_view.note = Note::default();
+        self.saving.is_due = true;
+        self.cancel_auto_resume(input);
     }
 
     /// Closing an explanation normally restores the playback that it interrupted. This cancels that

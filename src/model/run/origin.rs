@@ -33,7 +33,7 @@ pub(in crate::model) enum Origin {
 
 pub(in crate::model) struct SharedRun {
     id: RunId,
-    start: LinkStart,
+    pub(super) start: LinkStart,
     phase: Phase,
     is_submission: bool,
     /// The link that the run came from. It's taken once the run has been saved, because from then

@@ -64,6 +64,7 @@ impl Event {
             | Self::Why(..)
             | Self::ShortWhy(..)
             | Self::Demonstrate(_)
+            | Self::Story(_)
             | Self::NewCluster(..)
             | Self::Editor(EditorEvent::Preview(..)) => true,
             Self::Observed(event) => matches!(event, ObservedEvent::Recording(_)),

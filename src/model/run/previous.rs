@@ -137,6 +137,7 @@ pub(in crate::model) struct Departure {
     run_ids: (RunId, Option<RunId>),
     /// A copy of the run, if it's the user's own.
     own_run: Option<RunCopy>,
+    story_place: Option<String>,
 }
 
 impl AppState {
@@ -145,7 +146,7 @@ impl AppState {
     pub(in crate::model) fn before_replacing_run(&mut self) -> Departure {
         // The code that saves and copies runs is in the deferred module.
         if !self.has_deferred {
-            return Departure { run_ids: self.run_ids(), own_run: None };
+            return Departure { run_ids: self.run_ids(), own_run: None, story_place: None };
         }
 
         let is_untouched_replacement =
@@ -160,7 +161,8 @@ impl AppState {
             self.send_updates();
         }
 
-        Departure { run_ids: self.run_ids(), own_run: is_own.then(|| self.copy_run()) }
+        let own_run = is_own.then(|| self.copy_run());
+        Departure { run_ids: self.run_ids(), own_run, story_place: self.story_place() }
     }
 
     /// Copies the run on screen so that it can be reopened later.
@@ -181,6 +183,7 @@ impl AppState {
         if was_replaced {
             self.upcoming.cancel_challenge();
             self.set_previous_run(departure.own_run, WayBack::Offered);
+            self.interrupted_story = departure.story_place.or(self.interrupted_story.take());
         }
     }
 

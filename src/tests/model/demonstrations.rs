@@ -1,9 +1,9 @@
 //! Starting a demonstration with clients from anywhere, and keeping the lecturer's place in it.
 
+use kvorum_course::demonstrations::Page;
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::Input;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::view::StoryPage;
 
 use super::store::{ORDER_PAID_DUMP, open_shop, server};
 use super::world::World;
@@ -20,10 +20,9 @@ fn start_lost_update(mut world: World) -> World {
 }
 
 /// The step in the panel, and the state of the cluster.
-fn place(world: &World) -> (StoryPage, Digest) {
+fn place(world: &World) -> (Page, Digest) {
     assert!(world.state.shows_story(), "no demonstration: {:?}", world.state.notice());
-    let playground = &world.state.playground;
-    (playground.view().story.expect("a step"), playground.digest())
+    (world.state.story_page().expect("a step"), world.state.playground.digest())
 }
 
 /// Starts the next step and skips to its moment.

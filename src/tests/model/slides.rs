@@ -2,10 +2,11 @@
 
 use std::rc::Rc;
 
+use kvorum_course::demonstrations;
 use kvorum_course::{CourseFile, LESSONS};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::{Input, Playground, Speed, demonstrations};
+use kvorum_playground::{Input, Playground, Speed};
 use kvorum_script::recording::Recording;
 
 use super::action;

@@ -135,7 +135,7 @@ fn every_step_of_a_demonstration_is_drawn_once_its_moment_has_come() {
     for demonstration in Demonstration::CLASSICS.into_iter().chain(Demonstration::OF_CLIENTS) {
         let stills = demonstration_stills(demonstration).unwrap();
 
-        assert_eq!(stills.len(), kvorum_playground::demonstrations::steps(demonstration));
+        assert_eq!(stills.len(), kvorum_course::demonstrations::steps(demonstration));
         for still in stills {
             let caption = title(&still.to_svg(Theme::Light));
             assert!(!caption.contains("Waiting for"), "{caption}");

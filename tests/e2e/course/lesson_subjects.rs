@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use driver::{Outcome, Page, Window};
+use kvorum_course::demonstrations::{self, Move};
 use kvorum_course::{LESSONS, Lesson, LessonStep};
+use kvorum_playground::Playground;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::view::{EntryRange, StoryMove, View};
-use kvorum_playground::{Input, Playground, demonstrations};
+use kvorum_playground::view::{EntryRange, View};
 use serde_json::{Value, json};
 
 const PROJECTOR: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
@@ -99,7 +100,7 @@ pub(super) fn subjects_of(demonstration: Demonstration) -> Vec<Value> {
     demonstrations::start(&mut playground, demonstration).unwrap();
 
     let mut subjects = Vec::new();
-    while let Some(page) = playground.view().story {
+    while let Some(page) = demonstrations::page(&playground) {
         let View { clock, committed, .. } = playground.view();
         if !clock.playing {
             let store = committed.unwrap().entries;
@@ -114,7 +115,7 @@ pub(super) fn subjects_of(demonstration: Demonstration) -> Vec<Value> {
             }));
             assert_eq!(subjects.len(), page.number);
         }
-        playground.apply(Input::Story(StoryMove::Next)).unwrap();
+        demonstrations::apply(&mut playground, Move::Next).unwrap();
     }
     subjects
 }

@@ -1,8 +1,8 @@
 //! On a slide of any size, you can read whatever a step is about, and the cards still work.
 
 use driver::{Outcome, Page, Window};
+use kvorum_course::demonstrations;
 use kvorum_course::{LESSONS, Lesson, walkthrough_fragment};
-use kvorum_playground::demonstrations;
 use kvorum_playground::director::Demonstration;
 use serde_json::Value;
 use thirtyfour::Key;

@@ -7,6 +7,7 @@ mod builder;
 mod challenges;
 mod check;
 mod counterexamples;
+mod demonstrations;
 mod feedback;
 mod help_search;
 mod lesson_files;
@@ -65,8 +66,7 @@ fn begin_lesson_text(text: &str) -> (Player, Playground) {
 
 /// Starts a lesson in real time.
 fn begin_lesson(lesson: Lesson) -> (Player, Playground) {
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+    let mut playground = in_real_time(3, 1);
     (Player::begin(lesson, &mut playground), playground)
 }
 

@@ -1,9 +1,9 @@
 //! Chooses a demonstration's stills, by running it on a new cluster as an embedded slide does.
 
-use kvorum_playground::demonstrations::{self, StartError};
+use kvorum_course::demonstrations::{self, Move, Page};
+use kvorum_playground::Playground;
+use kvorum_playground::demonstrations::StartError;
 use kvorum_playground::director::{Demonstration, seed_with_one_candidate};
-use kvorum_playground::view::StoryMove;
-use kvorum_playground::{Input, Playground};
 
 use super::run::stills_at_stops;
 use super::{Step, Still};
@@ -32,20 +32,15 @@ fn story_stills(
     playground: &mut Playground,
 ) -> Result<Vec<Still>, StartError> {
     demonstrations::start(playground, demonstration)?;
-    let count = playground.view().story.ok_or(StartError::Unavailable)?.count;
-    let still = |number, playground: &Playground| Still {
-        step: Some(Step { number, count }),
-        ..Still::of_moment(playground)
-    };
 
-    let mut stills = vec![still(1, playground)];
-    for number in 2..=count {
-        playground.apply(Input::Story(StoryMove::Next))?;
-        // The step is paused at once if its moment has already come. Otherwise, skip to it.
-        if playground.is_playing() {
-            playground.apply(Input::Story(StoryMove::Next))?;
+    let mut stills = Vec::new();
+    while let Some(Page { number, count, .. }) = demonstrations::page(playground) {
+        // A step pauses at its moment. Until then, *Next* skips to that moment.
+        if !playground.is_playing() {
+            let step = Some(Step { number, count });
+            stills.push(Still { step, ..Still::of_moment(playground) });
         }
-        stills.push(still(number, playground));
+        demonstrations::apply(playground, Move::Next)?;
     }
     Ok(stills)
 }

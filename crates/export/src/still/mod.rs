@@ -24,6 +24,7 @@ use std::rc::Rc;
 
 use kvorum_board::{BOARD_STEPS, Board, Explanation, Naming};
 use kvorum_course::ClientHistory;
+use kvorum_course::demonstrations;
 use kvorum_determinism::time::Time;
 use kvorum_playground::Exportable;
 use kvorum_playground::view::{ClusterViewFacts, FailedCheck, Frame, Subject, View};
@@ -101,8 +102,8 @@ impl Still {
     pub fn of_moment(source: &dyn Exportable) -> Self {
         let view = source.view();
         let beat = source.director().and_then(|director| director.beat());
-        let (caption, subject) = match (&view.story, beat) {
-            (Some(page), _) => (page.text.clone(), page.subject.clone()),
+        let (caption, subject) = match (source.as_run().and_then(demonstrations::page), beat) {
+            (Some(page), _) => (page.text, page.subject),
             (None, Some(beat)) => (brief(&beat.text), beat.subject.clone()),
             (None, None) => (String::new(), Subject::default()),
         };

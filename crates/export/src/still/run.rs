@@ -2,7 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use kvorum_playground::{Input, Playground, Problem, Spot, demonstrations};
+use kvorum_course::demonstrations;
+use kvorum_playground::{Input, Playground, Problem, Spot};
 use kvorum_render::format::words::NO_CAPTION;
 
 use super::{Step, Still, Text};

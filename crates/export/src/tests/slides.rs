@@ -1,9 +1,10 @@
 //! Checks that a slide has room for whatever a lesson's step or a demonstration's is about.
 
+use kvorum_course::demonstrations::{self, Move};
 use kvorum_course::{Entry, LESSONS, Lesson, LessonStep, LessonTranscript, REMEDIES, STORIES};
+use kvorum_playground::Playground;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::view::{NodeView, StoryMove, Subject, View};
-use kvorum_playground::{Input, Playground, demonstrations};
+use kvorum_playground::view::{NodeView, Subject, View};
 use kvorum_render::content::log_marks::MarkSources;
 use kvorum_render::content::log_table::{TableLayout, TableSpace};
 use kvorum_render::content::{card_notes, keys_of_requests, store_rows};
@@ -135,18 +136,15 @@ fn every_step_of_a_demonstration_has_room_on_a_slide() {
         let mut playground = Playground::new(5, 42);
         demonstrations::start(&mut playground, demonstration).unwrap();
 
-        loop {
-            let view = playground.view();
-            let Some(page) = &view.story else { break };
-
-            let found = problems(&view, &page.subject, true);
+        while let Some(page) = demonstrations::page(&playground) {
+            let found = problems(&playground.view(), &page.subject, true);
 
             assert!(found.is_empty(), "{} {}: {found:?}", page.title, page.number);
             assert_eq!(
                 Band::fit(&page.text, &NO_CHOICES, true).picture_size(),
                 usual_band().picture_size()
             );
-            playground.apply(Input::Story(StoryMove::Next)).unwrap();
+            demonstrations::apply(&mut playground, Move::Next).unwrap();
         }
     }
 }

@@ -56,10 +56,10 @@ use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 pub(crate) use self::captions::requests::operation_label;
 pub(crate) use self::captions::situation::{explain_missing_majority, narrated_requests};
 pub(crate) use self::pace::activity::is_informative_response;
-pub(crate) use self::queries::clients::{
+pub use self::queries::clients::{
     committed_store, find_entry, half_transfer, held_locks, stale_lock,
 };
-pub(crate) use self::queries::quorum::{has_cuts, majority_exists, reaches, working_leader};
+pub use self::queries::quorum::{has_cuts, majority_exists, reaches, working_leader};
 pub(crate) use self::queries::requests::{is_waiting_watch, log_of};
 pub use beat::{Beat, BeatKind};
 pub use captions::extensions::Extension;
@@ -112,7 +112,7 @@ impl<'a> Scene<'a> {
 
     /// Returns the cluster if it runs the built-in Raft with every safety rule intact. Captions
     /// that rely on Raft's guarantees could be false for any other cluster.
-    fn raft(self) -> Option<&'a Cluster> {
+    pub fn raft(self) -> Option<&'a Cluster> {
         let cluster = self.cluster?;
         if cluster.has_programs() {
             return None;

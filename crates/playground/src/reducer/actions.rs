@@ -12,7 +12,8 @@ impl Playground {
     /// action sends a request, returns its ID.
     ///
     /// Fails if the action isn't permitted, the cluster rejects it, or the run has reached a limit.
-    pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
+    #[doc(hidden)]
+    pub fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let violations_before = self.run().violations().len();
         let request_id = self.perform_action(action)?;
 
@@ -70,7 +71,8 @@ impl Playground {
 
     /// Performs several actions atomically. If any would be rejected or exceed a limit, none is
     /// performed.
-    pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
+    #[doc(hidden)]
+    pub fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
         self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
         self.context.run.check_room(actions)?;
         self.act_together(actions)
@@ -96,7 +98,8 @@ impl Playground {
     }
 
     /// Makes *Undo* treat the latest action and the one before it as a single step.
-    pub(crate) fn merge_into_previous_undo_step(&mut self) {
+    #[doc(hidden)]
+    pub fn merge_into_previous_undo_step(&mut self) {
         let (history, playback) = self.context.run.history_and_playback();
         history.join_last(playback);
     }

@@ -9,9 +9,8 @@ use crate::jobs::causality::CauseCache;
 use crate::jobs::comparison::Comparison;
 use crate::permission::for_programs;
 use crate::projection::difference::Pin;
-use crate::story::Story;
 use crate::view::{Spot, TurningPoint};
-use crate::{Permission, Problem, ProgramChange};
+use crate::{Conductor, Permission, Problem, ProgramChange};
 
 /// The current run, along with everything that's discarded when another run replaces it.
 #[derive(Debug)]
@@ -21,8 +20,7 @@ pub(crate) struct RunContext {
     pub(crate) lesson_wait: Option<PendingWait>,
     /// Where playback pauses while it replays a step of a recorded run.
     pub(crate) stop: Option<Spot>,
-    /// The demonstration with clients that's in progress.
-    pub(crate) story: Option<Box<Story>>,
+    pub(crate) conductor: Option<Box<dyn Conductor>>,
     pub(crate) comparison: Option<Comparison>,
     pub(crate) pin: Option<Box<Pin>>,
     pub(crate) cause_cache: CauseCache,
@@ -38,7 +36,7 @@ impl RunContext {
             run,
             lesson_wait: None,
             stop: None,
-            story: None,
+            conductor: None,
             comparison: None,
             pin: None,
             cause_cache: CauseCache::default(),

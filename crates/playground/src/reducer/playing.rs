@@ -254,7 +254,7 @@ impl Playground {
     }
 
     /// The parts of the current state that the director looks at.
-    pub(crate) fn scene(&self) -> Scene<'_> {
+    pub fn scene(&self) -> Scene<'_> {
         build_scene(&self.context, self.real_clients(), self.jumps, self.playing)
     }
 }

@@ -5,7 +5,7 @@ use kvorum_raft::Note;
 use kvorum_sim::cluster::{FactKind, Hop, RequestTrace};
 
 use super::remarks::describe_trigger;
-use crate::{Playground, Problem, story};
+use crate::{Playground, Problem};
 
 impl Playground {
     /// Handles whatever is due next, which may be an event, a recorded action, or the end of a
@@ -33,9 +33,7 @@ impl Playground {
         self.deliver_answers(&finished_requests);
         self.pause_on_new_violation(violations_before);
         self.poll_lesson_wait(&finished_requests);
-        if self.context.story.is_some() {
-            story::follow(self);
-        }
+        self.consult_conductor();
         self.poll_script_wait(&finished_requests)?;
         Ok(true)
     }

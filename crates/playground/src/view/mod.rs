@@ -22,7 +22,6 @@ mod process;
 mod program;
 mod speed;
 mod spot;
-mod story;
 mod storyboard;
 mod subject;
 
@@ -60,7 +59,6 @@ pub use process::ProcessView;
 pub use program::{Part, Parts, ProgramView, excerpt, fields, label_of_type, type_of};
 pub use speed::{Speed, TimeScale};
 pub use spot::{RunId, Spot};
-pub use story::{StoryMove, StoryPage};
 pub use storyboard::{Frame, KeyInstant, Storyboard};
 pub use subject::{EntryRange, MessageFilter, Subject};
 
@@ -90,8 +88,6 @@ pub struct View {
     pub clients: Vec<ClientView>,
     /// The log as one list. It's `None` if there are no clients, or if the nodes' logs conflict.
     pub log_list: Option<LogList>,
-    /// The current step of a demonstration with clients.
-    pub story: Option<StoryPage>,
     /// The links that are cut, as `(from, to)` pairs.
     pub cuts: Vec<(NodeId, NodeId)>,
     /// The links whose settings differ from the network's. Each direction is listed separately.

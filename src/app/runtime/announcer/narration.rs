@@ -4,9 +4,10 @@
 //! The functions marked `#[inline(never)]` are listed in `later.txt`, which keeps their code out of
 //! the first download.
 
+use kvorum_course::demonstrations::Page;
 use kvorum_playground::RunId;
 use kvorum_playground::director::{BeatKind, Director};
-use kvorum_playground::view::{StoryPage, View};
+use kvorum_playground::view::View;
 use kvorum_render::format::sentences::{abridged, brief};
 use kvorum_server_protocol::ClassQuestion;
 
@@ -91,10 +92,8 @@ impl Narration {
             Activity::Free { .. } => {
                 if let Some(participant) = state.participant() {
                     narration.add_class(participant);
-                } else if let Some(page) = &view.story
-                    && state.shows_story()
-                {
-                    narration.add_story(state, page, view.clock.playing);
+                } else if let Some(page) = state.story_page() {
+                    narration.add_story(state, &page, view.clock.playing);
                 }
             }
         }
@@ -158,7 +157,7 @@ impl Narration {
     }
 
     #[inline(never)]
-    fn add_story(&mut self, state: &AppState, page: &StoryPage, is_playing: bool) {
+    fn add_story(&mut self, state: &AppState, page: &Page, is_playing: bool) {
         self.step = Some(Step::new(&page.text));
 
         // Where there's no caption, the page itself says what has happened.

@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use kvorum_board::BOARD_STEPS;
+use kvorum_course::demonstrations;
 use kvorum_course::{CHALLENGES, Entry, LESSONS, Lesson, STORIES};
-use kvorum_playground::demonstrations;
 use kvorum_playground::director::Demonstration;
 use kvorum_render::format::address::BoardLink;
 

@@ -5,11 +5,12 @@ use std::rc::Rc;
 
 use kvorum_board::{BOARD_STEPS, Board};
 use kvorum_course::Lesson;
+use kvorum_course::demonstrations;
 use kvorum_export::still::{
     Still, board_stills, demonstration_stills, lesson_stills, run_stills, zip_archive,
 };
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::{Bookmark, Input, Playground, demonstrations};
+use kvorum_playground::{Bookmark, Input, Playground};
 use kvorum_render::colors::Theme;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;

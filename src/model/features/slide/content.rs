@@ -8,10 +8,10 @@
 
 use kvorum_board::Board;
 use kvorum_course::StepProblem;
+use kvorum_course::demonstrations::{self, Move};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::Demonstration;
-use kvorum_playground::view::StoryMove;
-use kvorum_playground::{Input, Spot, demonstrations};
+use kvorum_playground::{Input, Spot};
 
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
@@ -107,7 +107,9 @@ impl AppState {
     pub(super) fn step_and_count(&self) -> Option<(usize, usize)> {
         match self.content() {
             Content::Lesson => self.caption().map(|caption| (caption.number, caption.of)),
-            Content::Story(_) => self.playground.view().story.map(|page| (page.number, page.count)),
+            Content::Story(_) => {
+                demonstrations::page(&self.playground).map(|page| (page.number, page.count))
+            }
             Content::Recorded { stops, step } => Some((*step, stops.len() - 1)),
             Content::Board => {
                 let last_revealed = self.blackboard.hidden.iter().rposition(|is_hidden| !is_hidden);
@@ -190,7 +192,7 @@ impl AppState {
                 // The next press may come before a tick would notice that the step is stuck.
                 lesson.player.advance(playground, RealTime::ZERO);
             }
-            (Some(Content::Story(_)), _) => self.drive(Input::Story(StoryMove::Next)),
+            (Some(Content::Story(_)), _) => self.move_story(Move::Next),
             (Some(Content::Recorded { .. }), _) => playground.skip_to_stop(),
             _ => {}
         }
@@ -213,7 +215,7 @@ impl AppState {
         if let Activity::Lesson(lesson) = &mut self.activity {
             lesson.player.next(&mut self.playground);
         } else if matches!(self.content(), Content::Story(_)) {
-            self.drive(Input::Story(StoryMove::Next));
+            self.move_story(Move::Next);
         } else {
             self.open_step(step + 1);
         }
@@ -226,7 +228,7 @@ impl AppState {
             // The next press can't wait for the rewind to finish by itself.
             self.drive(Input::Pause);
         } else if matches!(self.content(), Content::Story(_)) {
-            self.drive(Input::Story(StoryMove::Back));
+            self.move_story(Move::Back);
         } else {
             self.open_step(step - 1);
             self.finish_step();

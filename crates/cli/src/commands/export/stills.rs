@@ -7,10 +7,11 @@ use std::path::Path;
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use clap::Args;
 use kvorum_board::Board;
+use kvorum_course::demonstrations;
 use kvorum_course::{Entry, Lesson, LessonTranscript};
 use kvorum_determinism::text::counts::counted;
 use kvorum_export::still::{Still, board_stills, demonstration_stills, lesson_stills, run_stills};
-use kvorum_playground::{Archive, demonstrations};
+use kvorum_playground::Archive;
 use kvorum_render::colors::Theme;
 
 use super::material::{self, find_blackboard, find_lesson};

@@ -23,7 +23,7 @@ pub struct Beat {
     /// If the text begins with a client's name, this holds the client and the rest of the text.
     pub of_client: Option<(MessageEnd, String)>,
     /// The log entry that the caption is about.
-    pub(super) entry: Option<Position>,
+    pub entry: Option<Position>,
     /// The statements that must hold for the caption to be true.
     pub(super) claims: Vec<Claim>,
     pub(super) about: About,
@@ -383,7 +383,7 @@ impl Beat {
 
     /// Whether a reader would see no change if `other` replaced this beat. Its subject can still
     /// differ, for example once a write has reached the leader's log.
-    pub(super) fn reads_like(&self, other: &Self) -> bool {
+    pub fn reads_like(&self, other: &Self) -> bool {
         self.kind == other.kind
             && self.subject.request == other.subject.request
             && self.text == other.text

@@ -150,7 +150,7 @@ impl Subject {
     }
 
     /// Selects the committed entry at `index`.
-    pub(crate) fn add_committed(&mut self, index: u64) {
+    pub fn add_committed(&mut self, index: u64) {
         self.entries.push(EntryRange { first: index, last: index, node: None, term: None });
     }
 

@@ -37,7 +37,7 @@ impl ClientClaim {
 }
 
 /// The data as of the latest entry that any node has applied.
-pub(crate) fn committed_store(cluster: &Cluster) -> Option<&Store> {
+pub fn committed_store(cluster: &Cluster) -> Option<&Store> {
     cluster.latest_store().map(|(_, store)| store)
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn revision_of_entry(cluster: &Cluster, index: Index) -> Revision {
 
 /// The locks that a client holds, with their tokens. A client that was killed has forgotten its
 /// lock, but the key still has the client's name.
-pub(crate) fn held_locks<'a>(
+pub fn held_locks<'a>(
     cluster: &'a Cluster,
     actor: &'a Actor,
 ) -> impl Iterator<Item = (&'a Key, Revision)> {
@@ -74,13 +74,13 @@ pub(crate) fn has_real_lifetime(cluster: &Cluster, since: Revision) -> bool {
 }
 
 /// The lock that a client wrongly believes it holds, and its old token.
-pub(crate) fn stale_lock<'a>(cluster: &Cluster, actor: &'a Actor) -> Option<(&'a Key, Revision)> {
+pub fn stale_lock<'a>(cluster: &Cluster, actor: &'a Actor) -> Option<(&'a Key, Revision)> {
     let Belief::Holds { lock, token } = &actor.belief else { return None };
     cluster.is_outdated(actor).then_some((lock, *token))
 }
 
 /// The transfer that a client has left half done, and the index of its first write.
-pub(crate) fn half_transfer(actor: &Actor) -> Option<(Index, &Transfer)> {
+pub fn half_transfer(actor: &Actor) -> Option<(Index, &Transfer)> {
     match &actor.anomaly {
         Some((index, Anomaly::HalfTransfer(transfer))) => Some((*index, transfer)),
         _ => None,
@@ -115,7 +115,7 @@ fn can_reach(cluster: &Cluster, actor: &Actor, node: NodeId) -> bool {
 }
 
 /// The index of the latest applied entry whose request passes `is_match`.
-pub(crate) fn find_entry(cluster: &Cluster, is_match: &dyn Fn(&Request) -> bool) -> Option<u64> {
+pub fn find_entry(cluster: &Cluster, is_match: &dyn Fn(&Request) -> bool) -> Option<u64> {
     let (last_applied, _) = cluster.latest_store()?;
     // The most up-to-date log has every committed entry.
     let log = cluster.machines().map(log_of).max_by_key(|log| log.last())?;

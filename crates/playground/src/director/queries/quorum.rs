@@ -9,7 +9,7 @@ pub(crate) fn status(cluster: &Cluster, node: NodeId) -> Status {
 }
 
 /// Whether `other` is running and can exchange messages with `node` in both directions.
-pub(crate) fn reaches(cluster: &Cluster, node: NodeId, other: NodeId) -> bool {
+pub fn reaches(cluster: &Cluster, node: NodeId, other: NodeId) -> bool {
     let network = cluster.network();
     status(cluster, other) == Status::Running
         && !network.is_cut(node, other)
@@ -71,7 +71,7 @@ pub(crate) fn current_leader(cluster: &Cluster) -> Option<&Node> {
 }
 
 /// The current leader, provided that it can reach a majority.
-pub(crate) fn working_leader(cluster: &Cluster) -> Option<&Node> {
+pub fn working_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = current_leader(cluster)?;
     has_majority(cluster, leader).then_some(leader)
 }
@@ -84,11 +84,11 @@ pub(crate) fn stranded_leader(cluster: &Cluster) -> Option<&Node> {
     cluster.running_nodes().find(|node| node.is_leader() && !has_majority(cluster, node))
 }
 
-pub(crate) fn majority_exists(cluster: &Cluster) -> bool {
+pub fn majority_exists(cluster: &Cluster) -> bool {
     best_reach(cluster).lacks() == 0
 }
 
-pub(crate) fn has_cuts(cluster: &Cluster) -> bool {
+pub fn has_cuts(cluster: &Cluster) -> bool {
     cluster.network().cuts().next().is_some()
 }
 

@@ -57,7 +57,7 @@ impl Demonstration {
     }
 
     /// The one of [`Self::CLASSICS`] that makes the same point.
-    pub(crate) fn classic(self) -> Self {
+    pub fn classic(self) -> Self {
         match self {
             Self::ReplaySplit => Self::TwoLeaders,
             Self::WithoutPreVote => Self::RisingTerms,

@@ -93,7 +93,8 @@ fn the_captions_of_a_contested_election_only_move_forward() {
         }
 
         // No stage is repeated or shown after a later one.
-        let stage_of = |(_, beat): &(_, super::Beat)| order.iter().position(|it| *it == beat.kind);
+        let stage_of =
+            |(_, beat): &(_, crate::director::Beat)| order.iter().position(|it| *it == beat.kind);
         let stages: Vec<usize> = viewer.beats.iter().filter_map(stage_of).collect();
         assert!(stages.is_sorted_by(|a, b| a < b), "{}", viewer.transcript());
         seen.extend(viewer.beat_kinds());

@@ -6,18 +6,18 @@ use kvorum_sim::cluster::{Action, Actor, ActorAction, Belief, LockedWrite, Routi
 
 use crate::view::ClientButton;
 
-pub(crate) const COUNTER: &str = "counter";
-pub(crate) const LOCK: &str = "lock";
-pub(crate) const REPORT: &str = "report";
-pub(crate) const CHECKING: &str = "checking";
-pub(crate) const SAVINGS: &str = "savings";
+const COUNTER: &str = "counter";
+pub(super) const LOCK: &str = "lock";
+const REPORT: &str = "report";
+const CHECKING: &str = "checking";
+const SAVINGS: &str = "savings";
 
 /// What each transfer moves.
-pub(crate) const AMOUNT: u32 = 50;
+const AMOUNT: u32 = 50;
 
 /// A command for a client, with the example keys filled in.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Task<'a> {
+enum Task<'a> {
     Increment { retries: bool },
     Lock,
     Write { value: &'a str, is_fenced: bool },
@@ -26,13 +26,10 @@ pub(crate) enum Task<'a> {
     Transfer { is_atomic: bool },
     Unlock,
     Stop,
-    Pause,
-    Resume,
-    Kill,
 }
 
 impl Task<'_> {
-    pub(crate) fn action(self) -> Option<ActorAction> {
+    fn action(self) -> Option<ActorAction> {
         let key = |name: &str| Key::new(name).ok();
         Some(ActorAction::Start(match self {
             Self::Increment { retries } => {
@@ -57,9 +54,6 @@ impl Task<'_> {
             }
             Self::Unlock => return Some(ActorAction::Unlock),
             Self::Stop => return Some(ActorAction::Stop),
-            Self::Pause => return Some(ActorAction::Pause),
-            Self::Resume => return Some(ActorAction::Resume),
-            Self::Kill => return Some(ActorAction::Kill),
         }))
     }
 }

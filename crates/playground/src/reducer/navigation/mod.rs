@@ -111,7 +111,8 @@ impl Playground {
     /// Starts a new branch at the current instant, unless it's already the end of the branch. Fails
     /// with [`Problem::Full`] if the run has no room for another branch.
     #[inline(never)]
-    pub(crate) fn fork(&mut self) -> Result<(), Problem> {
+    #[doc(hidden)]
+    pub fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
             let playback = self.context.run.playback.clone();
             self.context.run.check_room_for_branch(playback.done)?;

@@ -21,7 +21,7 @@ use crate::jobs::storyboard::StoryboardJob;
 use crate::reducer::context::RunContext;
 use crate::reducer::mirror::{self, MirrorTarget};
 use crate::view::{RunId, Speed};
-use crate::{Playground, Problem, story};
+use crate::{Playground, Problem};
 
 impl Playground {
     /// Allocates an ID for a run that's being created or opened.
@@ -56,10 +56,6 @@ impl Playground {
 
     /// Replaces the current run, canceling its job and discarding everything that belongs to it.
     pub(crate) fn replace_run(&mut self, run: ShownRun) {
-        if self.has_story() {
-            self.interrupted_story = self.story_place();
-        }
-
         self.cancel_job();
         self.remarks.latest = None;
         self.prepare_jump(&run.playback);
@@ -116,12 +112,13 @@ impl Playground {
         match (link_start, self.before_last_action()) {
             (LinkStart::Beginning, _) => self.seek(Destination::Time(Time::ZERO)),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
-            _ => story::place::resume(self),
+            _ => Ok(()),
         }
     }
 
     /// Resumes or pauses playback.
-    pub(crate) fn set_playing(&mut self, playing: bool) {
+    #[doc(hidden)]
+    pub fn set_playing(&mut self, playing: bool) {
         self.playing = playing;
         if !playing {
             self.director.reset_pace();
@@ -185,6 +182,12 @@ impl Playground {
         }
     }
 
+    /// The index that a branch has in [`Self::archive`], unless it has been deleted.
+    pub fn archived_index(&self, branch: usize) -> Option<usize> {
+        let run = &self.context.run;
+        (!run.branches.get(branch)?.is_deleted).then(|| index_in_archive(run, branch))
+    }
+
     /// Applies an update from the playground that's being mirrored.
     #[inline(never)]
     pub(crate) fn mirror(&mut self, update: MirrorUpdate) -> Result<(), Problem> {
@@ -237,7 +240,8 @@ impl Playground {
     }
 
     /// Cuts the current branch off at the current instant, without keeping the rest in a branch.
-    pub(crate) fn discard_future(&mut self) {
+    #[doc(hidden)]
+    pub fn discard_future(&mut self) {
         let (history, playback) = self.context.run.history_and_playback();
         *history = history.fork(playback);
     }
@@ -314,7 +318,7 @@ fn archive_branch(run: &ShownRun, index: usize) -> ArchivedBranch {
 }
 
 /// The index that a branch will have in an archive, which leaves out deleted branches.
-pub(crate) fn index_in_archive(run: &ShownRun, index: usize) -> usize {
+fn index_in_archive(run: &ShownRun, index: usize) -> usize {
     run.branches[..index].iter().filter(|branch| !branch.is_deleted).count()
 }
 

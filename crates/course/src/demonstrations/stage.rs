@@ -1,14 +1,9 @@
 //! The questions that a demonstration's steps ask about their two clients and the store.
 
-use kvorum_raft::store::{Key, Request, Revision, Store, Stored};
+use kvorum_playground::director::{committed_store, find_entry, held_locks};
+use kvorum_playground::view::Subject;
+use kvorum_raft::store::{Key, Request, Store, Stored};
 use kvorum_sim::cluster::{Actor, Belief, Cluster, Status};
-
-use crate::director::{committed_store, find_entry, held_locks};
-use crate::history::index_of_revision;
-use crate::view::Subject;
-
-pub(super) const ADA: &str = "Ada";
-pub(super) const BOB: &str = "Bob";
 
 /// A step's text, and what it's about.
 pub(super) struct Telling {
@@ -43,7 +38,12 @@ impl<'a> Stage<'a> {
     /// Returns `None` if one of the clients has been removed or renamed.
     pub(super) fn new(cluster: &'a Cluster) -> Option<Self> {
         let actor = |name| cluster.actors().iter().find(|actor| actor.name.as_str() == name);
-        Some(Self { cluster, store: committed_store(cluster)?, ada: actor(ADA)?, bob: actor(BOB)? })
+        Some(Self {
+            cluster,
+            store: committed_store(cluster)?,
+            ada: actor("Ada")?,
+            bob: actor("Bob")?,
+        })
     }
 
     pub(super) fn both(&self) -> [&'a Actor; 2] {
@@ -86,9 +86,9 @@ impl<'a> Stage<'a> {
         actor.waiting_write().is_none() && self.cluster.actor_requests(actor.id).next().is_none()
     }
 
-    /// The index of the entry that has this revision.
+    /// The index of the entry that has this revision. The two differ in a restored store.
     pub(super) fn index_of(&self, revision: u64) -> u64 {
-        index_of_revision(self.cluster, Revision(revision))
+        revision.saturating_sub(self.cluster.revision_offset())
     }
 
     /// The index of a client's latest applied entry.

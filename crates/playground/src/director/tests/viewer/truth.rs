@@ -2,17 +2,16 @@
 //!
 //! Each `check_*` function returns whether the caption is true, or `None` if it can't decide.
 
+use kvorum_playground::director::{Beat, BeatKind};
+use kvorum_playground::view::{
+    AnswerKind, EntryText, EntryView, NodeView, RequestFacts, RoleView, Safety, Status, View,
+};
+use kvorum_playground::{Playground, ViewSource};
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Config, NodeId, Payload, Position, Rule, Rules};
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Hop, Machine};
 
 use super::clients;
-use crate::Playground;
-use crate::ViewSource;
-use crate::director::{Beat, BeatKind};
-use crate::view::{
-    AnswerKind, EntryText, EntryView, NodeView, RequestFacts, RoleView, Safety, Status, View,
-};
 
 /// The numbers in `3 of 5`.
 fn fraction(text: &str) -> Option<(usize, usize)> {

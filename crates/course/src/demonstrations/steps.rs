@@ -4,15 +4,13 @@
 //! on. A step begins with the actions of one instant, and ends just before the next ones.
 
 use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::demonstrations::{StartError, is_settled, next_step, start};
+use kvorum_playground::director::{Demonstration, Guidance, Suggestion};
+use kvorum_playground::{Input, Playground, Problem, Speed, Spot};
 use kvorum_script::recording::{Recording, RunPosition};
 use kvorum_sim::cluster::Action;
 
-use super::{StartError, next_step, start};
-use crate::director::{
-    Demonstration, Guidance, Suggestion, majority_exists, narrated_requests, working_leader,
-};
-use crate::view::Spot;
-use crate::{Input, Playground, Problem, Speed, story};
+use super::plots::Plot;
 
 /// The demonstrations that can start on a new cluster, by their names in URLs.
 pub const IDS: [(&str, Demonstration); 6] = [
@@ -41,26 +39,13 @@ pub fn named(id: &str) -> Option<Demonstration> {
     IDS.iter().find(|(known, _)| *known == id).map(|(_, demonstration)| *demonstration)
 }
 
-/// The demonstration with clients that's in progress. A classic one is just an ordinary run.
-pub fn running(playground: &Playground) -> Option<Demonstration> {
-    let story = playground.context.story.as_ref()?;
-    let plots = [
-        (Demonstration::LostUpdate, &story::LOST_UPDATE),
-        (Demonstration::FrozenHolder, &story::FROZEN_HOLDER),
-        (Demonstration::HalfTransfer, &story::HALF_TRANSFER),
-    ];
-    plots.into_iter().find(|(_, plot)| story.follows(plot)).map(|(demonstration, _)| demonstration)
-}
-
 /// How many steps the demonstration has on a slide.
 pub fn steps(demonstration: Demonstration) -> usize {
     match demonstration {
         Demonstration::TwoLeaders | Demonstration::ReplaySplit => 6,
         Demonstration::LostWrite => 5,
         Demonstration::RisingTerms | Demonstration::WithoutPreVote => 3,
-        Demonstration::LostUpdate => story::LOST_UPDATE.step_count(),
-        Demonstration::FrozenHolder => story::FROZEN_HOLDER.step_count(),
-        Demonstration::HalfTransfer => story::HALF_TRANSFER.step_count(),
+        _ => Plot::of(demonstration).map_or(0, |plot| plot.steps.len()),
     }
 }
 
@@ -133,18 +118,4 @@ fn play_until_settled(playground: &mut Playground) -> Result<(), StartError> {
         }
     }
     Err(StartError::Unavailable)
-}
-
-/// Whether the latest actions have played out, and the captions have said so.
-fn is_settled(playground: &Playground) -> bool {
-    // No caption covers the time in which a response travels back to its client.
-    let cluster = playground.cluster();
-    let has_request = narrated_requests(cluster, playground.scene().real_clients).next().is_some();
-    if has_request || next_step(playground) == Some(Guidance::Watch) {
-        return false;
-    }
-
-    // Without a majority, the elections and their captions never end.
-    !majority_exists(cluster)
-        || (working_leader(cluster).is_some() && !playground.director.is_narrating())
 }

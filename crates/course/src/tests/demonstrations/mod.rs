@@ -1,7 +1,11 @@
 //! Gives the demonstrations with clients as a lecturer would, on the script and off it.
 
-mod ledger;
-mod requests;
+// The playground's own tests use the rest of the viewer.
+#[expect(dead_code)]
+#[macro_use]
+#[path = "../../../../playground/src/director/tests/viewer/mod.rs"]
+mod viewer;
+
 mod truth;
 
 use std::panic::catch_unwind;
@@ -9,17 +13,15 @@ use std::panic::catch_unwind;
 use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::director::{BeatKind, Demonstration};
+use kvorum_playground::view::MessageContent;
+use kvorum_playground::{Input, Playground, Speed, ViewSource};
 use kvorum_raft::NodeId;
 use test_support::sweep;
 
-pub(super) use self::truth::check_caption;
-use super::Viewer;
-use crate::director::{BeatKind, Demonstration};
-use crate::tests::driver::{
-    apply_and_wait, open_in_new_playground, playground_after_script, try_command,
-};
-use crate::view::{MessageContent, RowOutcome, Speed, StoryMove, StoryPage};
-use crate::{Input, ViewSource, demonstrations};
+use self::viewer::Viewer;
+use super::{in_real_time, type_line};
+use crate::demonstrations::{self, Move, Page, page};
 
 /// Seeds that have failed before.
 const REGRESSION_SEEDS: [u64; 1] = [169];
@@ -28,15 +30,21 @@ const BACK_TO_SCRIPT: &str = "Back to the script";
 
 impl Viewer {
     /// Starts a demonstration on a new cluster, as the app does.
-    fn of_story(demonstration: Demonstration, nodes: u32, seed: u64) -> Self {
+    fn of_plot(demonstration: Demonstration, nodes: u32, seed: u64) -> Self {
         let mut viewer = Self { frame: RealTime::from_millis(50), ..Self::with_seed(nodes, seed) };
-        viewer.start(demonstration);
+        demonstrations::start(&mut viewer.playground, demonstration).unwrap();
+        viewer.observe();
         viewer.input(Input::Play);
         viewer
     }
 
     fn input(&mut self, input: Input) {
-        apply_and_wait(&mut self.playground, input).unwrap();
+        self.playground.apply_and_finish(input).unwrap();
+        self.check_everything();
+    }
+
+    fn press(&mut self, next_move: Move) {
+        demonstrations::apply(&mut self.playground, next_move).unwrap();
         self.check_everything();
     }
 
@@ -45,8 +53,8 @@ impl Viewer {
         truth::assert_view_is_true(&self.playground);
     }
 
-    fn page(&self) -> StoryPage {
-        self.playground.view().story.unwrap()
+    fn page(&self) -> Page {
+        page(&self.playground).unwrap()
     }
 
     /// Watches for at most this many frames, or until playback pauses.
@@ -65,7 +73,7 @@ impl Viewer {
 
     /// Presses PgDn and watches until the demonstration pauses, which must take at most 40 seconds.
     fn page_down(&mut self) {
-        self.input(Input::Story(StoryMove::Next));
+        self.press(Move::Next);
         self.watch_step(800);
         assert!(!self.playground.is_playing(), "{}", self.transcript());
     }
@@ -92,7 +100,7 @@ impl Viewer {
 #[test]
 fn the_watcher_of_a_transfer_is_up_to_date_whenever_a_step_stops() {
     for (nodes, seed) in [(1, 1), (3, 1), (5, 1)] {
-        let mut viewer = Viewer::of_story(Demonstration::HalfTransfer, nodes, seed);
+        let mut viewer = Viewer::of_plot(Demonstration::HalfTransfer, nodes, seed);
 
         for number in 2..=viewer.page().count {
             viewer.page_down_to(number);
@@ -106,19 +114,18 @@ fn the_watcher_of_a_transfer_is_up_to_date_whenever_a_step_stops() {
 #[test]
 fn a_demonstration_points_at_the_same_entries_in_a_restored_store() {
     let entries = |offset: u64| {
-        let mut playground = playground_after_script(&format!(
-            "cluster 1 seed 1\nrevision-offset {offset}\nwait leader"
-        ));
+        let mut playground = in_real_time(1, 1);
+        type_line(&mut playground, &format!("revision-offset {offset}"));
         demonstrations::start(&mut playground, Demonstration::FrozenHolder).unwrap();
         playground.apply(Input::Speed(Speed::new(4_000))).unwrap();
 
         let mut entries = Vec::new();
-        for _ in 1..playground.view().story.unwrap().count {
-            apply_and_wait(&mut playground, Input::Story(StoryMove::Next)).unwrap();
+        for _ in 1..page(&playground).unwrap().count {
+            demonstrations::apply(&mut playground, Move::Next).unwrap();
             for _ in 0..100 {
                 playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
             }
-            entries.push(playground.view().story.unwrap().subject.entries);
+            entries.push(page(&playground).unwrap().subject.entries);
         }
         entries
     };
@@ -139,15 +146,15 @@ fn page_down_alone_shows_each_failure_and_its_cure() {
 
     for (demonstration, key_moments) in stories {
         for (nodes, seed) in [(1, 1), (3, 1), (3, 2), (5, 1), (5, 2)] {
-            let mut viewer = Viewer::of_story(demonstration, nodes, seed);
+            let mut viewer = Viewer::of_plot(demonstration, nodes, seed);
             assert_eq!(viewer.leader(), NodeId(1));
 
             viewer.page_down_to(viewer.page().count);
 
             assert_eq!(viewer.page().next_label, "Finish");
             viewer.assert_seen_in_order(key_moments);
-            viewer.input(Input::Story(StoryMove::Next));
-            assert_eq!(viewer.playground.view().story, None);
+            viewer.press(Move::Next);
+            assert_eq!(page(&viewer.playground), None);
         }
     }
 }
@@ -159,9 +166,9 @@ fn one_demonstration_can_follow_another_however_fast_you_press() {
         for demonstration in Demonstration::OF_CLIENTS.repeat(2) {
             demonstrations::start(&mut viewer.playground, demonstration).unwrap();
 
-            while let Some(page) = viewer.playground.view().story {
+            while let Some(page) = page(&viewer.playground) {
                 assert_ne!(page.next_label, BACK_TO_SCRIPT, "seed {seed}: {page:?}");
-                viewer.playground.apply(Input::Story(StoryMove::Next)).unwrap();
+                demonstrations::apply(&mut viewer.playground, Move::Next).unwrap();
             }
         }
     }
@@ -169,7 +176,7 @@ fn one_demonstration_can_follow_another_however_fast_you_press() {
 
 #[test]
 fn the_log_list_tells_how_the_late_write_was_rejected() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
 
     viewer.page_down_to(10);
 
@@ -190,9 +197,9 @@ fn the_log_list_tells_how_the_late_write_was_rejected() {
 
 #[test]
 fn a_rejection_travels_back_with_its_reason() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
     viewer.page_down_to(2);
-    viewer.input(Input::Story(StoryMove::Next));
+    viewer.press(Move::Next);
 
     let refusal = MessageContent::Refusal("No: held by Ada".to_string());
     while viewer.playground.traffic().messages.iter().all(|it| it.content != refusal) {
@@ -203,7 +210,7 @@ fn a_rejection_travels_back_with_its_reason() {
 
 #[test]
 fn a_card_shows_the_revision_that_it_read_only_if_its_write_will_need_it() {
-    let mut viewer = Viewer::of_story(Demonstration::LostUpdate, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::LostUpdate, 3, 1);
     let mut reads = Vec::new();
 
     for number in 1..=viewer.page().count {
@@ -217,31 +224,10 @@ fn a_card_shows_the_revision_that_it_read_only_if_its_write_will_need_it() {
 }
 
 #[test]
-fn renewals_fold_into_one_row() {
-    let script = "cluster 3 seed 1\nwait leader\nclient Ada add\nclient Ada lock lock\nwait 2800ms";
-
-    let rows = playground_after_script(script).view().log_list.unwrap().rows;
-
-    let last = rows.last().unwrap();
-    assert_eq!((last.first, last.last, last.text.as_str()), (3, 5, "renew lock ×3"));
-    assert_eq!(last.outcome, RowOutcome::Done);
-}
-
-#[test]
-fn conflicting_logs_are_not_shown_as_one_list() {
-    let script = "cluster 3 seed 1\ntimeout n1\nwait leader\nclient Ada add\nwait 100ms\n\
-        partition n1\nclient Ada beside n1\nset a 1 via n1 &\nwait 450ms";
-
-    let view = playground_after_script(script).view();
-
-    assert_eq!((view.clients[0].unreachable.len(), view.log_list), (2, None));
-}
-
-#[test]
 fn a_new_leader_restarts_the_lifetime_and_the_story_goes_on() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
     viewer.page_down_to(4);
-    viewer.input(Input::Story(StoryMove::Next));
+    viewer.press(Move::Next);
     while viewer.playground.traffic().lifetimes[0].left > 0.3 {
         viewer.next_frame();
     }
@@ -259,7 +245,7 @@ fn a_new_leader_restarts_the_lifetime_and_the_story_goes_on() {
 
 #[test]
 fn a_step_that_cannot_happen_leads_back_to_the_script() {
-    let mut viewer = Viewer::of_story(Demonstration::LostUpdate, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::LostUpdate, 3, 1);
     viewer.page_down_to(2);
     let page = viewer.page();
 
@@ -273,7 +259,7 @@ fn a_step_that_cannot_happen_leads_back_to_the_script() {
 
 #[test]
 fn going_back_and_forth_shows_the_same_steps() {
-    let mut viewer = Viewer::of_story(Demonstration::HalfTransfer, 5, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::HalfTransfer, 5, 1);
     let mut seen = Vec::new();
     for number in 2..=6 {
         viewer.page_down_to(number);
@@ -281,7 +267,7 @@ fn going_back_and_forth_shows_the_same_steps() {
     }
 
     for expected in seen.iter().rev().skip(1) {
-        viewer.input(Input::Story(StoryMove::Back));
+        viewer.press(Move::Back);
         assert_eq!(&(viewer.page(), viewer.playground.digest()), expected);
     }
     for expected in &seen[1..] {
@@ -292,10 +278,11 @@ fn going_back_and_forth_shows_the_same_steps() {
 
 #[test]
 fn a_link_to_a_demonstration_shows_the_same_cards() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
     viewer.page_down_to(7);
 
-    let opened = open_in_new_playground(viewer.playground.bookmark());
+    let mut opened = Playground::new(3, 1);
+    opened.apply_and_finish(Input::open(viewer.playground.bookmark())).unwrap();
 
     assert_eq!(opened.digest(), viewer.playground.digest());
     assert_eq!(opened.view().clients, viewer.playground.view().clients);
@@ -304,52 +291,30 @@ fn a_link_to_a_demonstration_shows_the_same_cards() {
 
 #[test]
 fn the_cure_reports_the_acknowledged_writes_that_it_would_take_back() {
-    let mut viewer = Viewer::of_story(Demonstration::LostUpdate, 3, 1);
-    let next = Input::Story(StoryMove::Next);
+    let mut viewer = Viewer::of_plot(Demonstration::LostUpdate, 3, 1);
+    let writes_taken_back = |playground: &Playground| {
+        playground.writes_lost_at(demonstrations::destination(playground, Move::Next).unwrap())
+    };
     viewer.page_down_to(2);
     viewer.run_command("as c1 set city Oslo");
-    assert_eq!(viewer.playground.writes_taken_back(&next), 0);
+    assert_eq!(writes_taken_back(&viewer.playground), 0);
 
     viewer.page_down_to(3);
 
-    assert_eq!(viewer.playground.writes_taken_back(&next), 1);
+    assert_eq!(writes_taken_back(&viewer.playground), 1);
 }
 
 #[test]
 fn why_explains_the_late_write() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
     viewer.page_down_to(7);
     let beat = viewer.playground.director().beat().unwrap().clone();
     assert_eq!(beat.kind, BeatKind::LateWrite);
     assert!(viewer.playground.reason().unwrap().contains("a lock is just another key"));
 
-    apply_and_wait(&mut viewer.playground, Input::Why(beat.question(NodeId(1), 0))).unwrap();
+    viewer.playground.apply_and_finish(Input::Why(beat.question(NodeId(1), 0))).unwrap();
 
     assert!(viewer.playground.explanation().is_some());
-}
-
-#[test]
-fn undo_names_the_client() {
-    let mut playground =
-        playground_after_script("cluster 3 seed 1\nclient Ada add\nclient Ada pause");
-
-    apply_and_wait(&mut playground, Input::Undo).unwrap();
-
-    assert_eq!(playground.remark().unwrap().text, "Your last step, pausing Ada, was undone.");
-}
-
-#[test]
-fn a_lost_update_by_hand_is_not_called_safe() {
-    let mut viewer = Viewer::with_city(1);
-    for line in ["as c1 get city", "as c2 get city", "as c1 set city Rome", "as c2 set city Lima"] {
-        viewer.run_command(line);
-        viewer.watch_for(RealTime::from_secs(8));
-    }
-
-    assert_eq!(
-        viewer.beats.iter().find(|(_, beat)| beat.kind == BeatKind::Saved).unwrap().1.text,
-        "c2 wrote `city = Lima`. That overwrote a change made since the last read, so an update is lost."
-    );
 }
 
 /// Does something that the script doesn't expect. The cluster may reject it.
@@ -375,14 +340,14 @@ fn interrupt(viewer: &mut Viewer, nodes: u32, rng: &mut Rng) {
             let back = Duration::from_millis(rng.range(1..=900)).min(now.since(Time::ZERO));
             return viewer.input(Input::Seek(now - back));
         }
-        12 => return viewer.input(Input::Story(StoryMove::Back)),
+        12 => return viewer.press(Move::Back),
         _ => {
-            let _ = apply_and_wait(&mut viewer.playground, Input::Undo);
+            let _ = viewer.playground.apply_and_finish(Input::Undo);
             return viewer.check_everything();
         }
     };
     for line in lines {
-        let _ = try_command(&mut viewer.playground, &line);
+        let _ = viewer.playground.apply(Input::Console(line));
         viewer.check_everything();
     }
 }
@@ -391,13 +356,13 @@ fn interrupt(viewer: &mut Viewer, nodes: u32, rng: &mut Rng) {
 fn give_interrupted_demonstration(seed: u64) {
     let mut rng = Rng::new(seed, 0);
     let nodes = if seed.is_multiple_of(2) { 3 } else { 5 };
-    let mut viewer = Viewer::of_story(Demonstration::OF_CLIENTS[seed as usize % 3], nodes, seed);
+    let mut viewer = Viewer::of_plot(Demonstration::OF_CLIENTS[seed as usize % 3], nodes, seed);
     let speeds = [Speed::Automatic, Speed::new(150), Speed::new(400)];
     viewer.input(Input::Speed(*rng.pick(&speeds).unwrap()));
 
     for _ in 0..14 {
         if viewer.page().next_label != "Finish" {
-            viewer.input(Input::Story(StoryMove::Next));
+            viewer.press(Move::Next);
         }
         viewer.watch_step(rng.range(0..=120));
         if rng.range(0..=2) == 0 {
@@ -410,7 +375,7 @@ fn give_interrupted_demonstration(seed: u64) {
     let mut presses = 0..200;
     while viewer.page().next_label != "Finish" {
         assert!(presses.next().is_some(), "{:?} {}", viewer.page(), viewer.transcript());
-        viewer.input(Input::Story(StoryMove::Next));
+        viewer.press(Move::Next);
     }
 }
 
@@ -426,7 +391,7 @@ fn interrupted_demonstrations_stay_true_and_can_be_finished() {
 
 #[test]
 fn a_waiting_client_that_watches_again_has_not_left_the_script() {
-    let mut viewer = Viewer::of_story(Demonstration::FrozenHolder, 3, 1);
+    let mut viewer = Viewer::of_plot(Demonstration::FrozenHolder, 3, 1);
     viewer.page_down_to(3);
     let text = viewer.page().text;
 
@@ -439,28 +404,4 @@ fn a_waiting_client_that_watches_again_has_not_left_the_script() {
         has_watched_again = viewer.playground.view().clients[1].watching.is_none();
     }
     assert!(has_watched_again);
-}
-
-#[test]
-fn the_logs_are_not_the_same_while_an_entry_is_stuck_on_the_leader() {
-    let script = "cluster 3 seed 1\nwait leader\nclient Ada add\nwait 200ms\npartition leader";
-    let list = |script: &str| playground_after_script(script).view().log_list.unwrap();
-    assert!(list(script).is_same_everywhere);
-
-    let stuck = list(&format!("{script}\nset city Oslo via leader &\nwait 80ms"));
-
-    assert_eq!(stuck.rows.last().unwrap().outcome, RowOutcome::Pending);
-    assert!(!stuck.is_same_everywhere);
-}
-
-#[test]
-fn names_with_combining_marks_survive_in_a_link() {
-    for name in ["प्रिया", "น้ำ", "Zoe\u{308}"] {
-        let script = format!("cluster 3 seed 1\nclient {name} add\nwait 100ms");
-        let playground = playground_after_script(&script);
-
-        let reopened = open_in_new_playground(playground.bookmark());
-
-        assert_eq!(reopened.view().clients[0].name, name);
-    }
 }

@@ -1,11 +1,14 @@
-//! Tests how cards and captions show a request that's sent with `as NAME`.
+//! Tests what the cards, the captions, and the log's list say about the clients with cards.
 
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 
 use super::Viewer;
 use crate::director::BeatKind;
-use crate::tests::driver::{open_in_new_playground, playground_after_script, run_command};
+use crate::tests::driver::{
+    apply_and_wait, open_in_new_playground, playground_after_script, run_command,
+};
+use crate::view::RowOutcome;
 use crate::{Input, Playground};
 
 const SETUP: &str = "cluster 3 seed 1\ntimeout n1\nwait leader\nclient Ada add\nclient Bob add";
@@ -151,4 +154,73 @@ fn killing_a_client_ends_a_scripts_wait_for_its_response() {
     playground.apply(Input::Act(action)).unwrap();
 
     assert!(!playground.has_plans());
+}
+
+#[test]
+fn renewals_fold_into_one_row() {
+    let script = "cluster 3 seed 1\nwait leader\nclient Ada add\nclient Ada lock lock\nwait 2800ms";
+
+    let rows = playground_after_script(script).view().log_list.unwrap().rows;
+
+    let last = rows.last().unwrap();
+    assert_eq!((last.first, last.last, last.text.as_str()), (3, 5, "renew lock ×3"));
+    assert_eq!(last.outcome, RowOutcome::Done);
+}
+
+#[test]
+fn conflicting_logs_are_not_shown_as_one_list() {
+    let script = "cluster 3 seed 1\ntimeout n1\nwait leader\nclient Ada add\nwait 100ms\n\
+        partition n1\nclient Ada beside n1\nset a 1 via n1 &\nwait 450ms";
+
+    let view = playground_after_script(script).view();
+
+    assert_eq!((view.clients[0].unreachable.len(), view.log_list), (2, None));
+}
+
+#[test]
+fn undo_names_the_client() {
+    let mut playground =
+        playground_after_script("cluster 3 seed 1\nclient Ada add\nclient Ada pause");
+
+    apply_and_wait(&mut playground, Input::Undo).unwrap();
+
+    assert_eq!(playground.remark().unwrap().text, "Your last step, pausing Ada, was undone.");
+}
+
+#[test]
+fn a_lost_update_by_hand_is_not_called_safe() {
+    let mut viewer = Viewer::with_city(1);
+    for line in ["as c1 get city", "as c2 get city", "as c1 set city Rome", "as c2 set city Lima"] {
+        viewer.run_command(line);
+        viewer.watch_for(RealTime::from_secs(8));
+    }
+
+    assert_eq!(
+        viewer.beats.iter().find(|(_, beat)| beat.kind == BeatKind::Saved).unwrap().1.text,
+        "c2 wrote `city = Lima`. That overwrote a change made since the last read, so an update is lost."
+    );
+}
+
+#[test]
+fn the_logs_are_not_the_same_while_an_entry_is_stuck_on_the_leader() {
+    let script = "cluster 3 seed 1\nwait leader\nclient Ada add\nwait 200ms\npartition leader";
+    let list = |script: &str| playground_after_script(script).view().log_list.unwrap();
+    assert!(list(script).is_same_everywhere);
+
+    let stuck = list(&format!("{script}\nset city Oslo via leader &\nwait 80ms"));
+
+    assert_eq!(stuck.rows.last().unwrap().outcome, RowOutcome::Pending);
+    assert!(!stuck.is_same_everywhere);
+}
+
+#[test]
+fn names_with_combining_marks_survive_in_a_link() {
+    for name in ["प्रिया", "น้ำ", "Zoe\u{308}"] {
+        let script = format!("cluster 3 seed 1\nclient {name} add\nwait 100ms");
+        let playground = playground_after_script(&script);
+
+        let reopened = open_in_new_playground(playground.bookmark());
+
+        assert_eq!(reopened.view().clients[0].name, name);
+    }
 }

@@ -4,20 +4,21 @@
 //! A step's `tell` function has to check every claim in its text. The text shares a projector's
 //! column with the log, so keep it under 170 characters.
 
-use kvorum_raft::store::{ClientId, Command, Key, Request, Value};
-use kvorum_sim::cluster::{
-    Action, Actor, ActorAction, ActorName, Anomaly, Belief, Cluster, Operation, Routine, Status,
+use kvorum_playground::director::{
+    Demonstration, committed_store, find_entry, half_transfer, stale_lock,
 };
+use kvorum_raft::store::{Command, Key, Request};
+use kvorum_script::parse_script;
+use kvorum_sim::cluster::{Action, Actor, Anomaly, Belief, Cluster, Routine, Status};
 
-use super::stage::{ADA, BOB, Stage, Telling, require};
-use crate::director::{committed_store, find_entry, half_transfer, stale_lock};
-use crate::projection::clients::buttons::{CHECKING, COUNTER, LOCK, REPORT, SAVINGS, Task};
+use super::stage::{Stage, Telling, require};
+
+pub(super) static PLOTS: [&Plot; 3] = [&LOST_UPDATE, &FROZEN_HOLDER, &HALF_TRANSFER];
 
 #[derive(Debug)]
-pub(crate) struct Plot {
+pub(super) struct Plot {
+    pub(super) demonstration: Demonstration,
     pub(super) title: &'static str,
-    /// The keys' values at the start. A key with `None` is deleted.
-    data: &'static [(&'static str, Option<&'static str>)],
     pub(super) steps: &'static [Step],
 }
 
@@ -25,7 +26,8 @@ pub(crate) struct Plot {
 pub(super) struct Step {
     /// The index of the step that this one is the cure for. The run rewinds to just before it.
     pub(super) replaces: Option<usize>,
-    tasks: &'static [(&'static str, Task<'static>)],
+    /// The step's actions, as lines of a script.
+    script: &'static str,
     /// The text while the step plays, which must claim nothing about the run.
     pub(super) wait: &'static str,
     /// Returns the step's text if its moment has come.
@@ -33,33 +35,36 @@ pub(super) struct Step {
 }
 
 impl Plot {
-    /// The actions that add the clients, write the data, and begin the first step.
-    pub(super) fn setup(&self, cluster: &Cluster) -> Vec<Action> {
-        let write = |(key, value): &(&str, Option<&str>)| {
-            let key = Key::new(*key).ok()?;
-            let command = match value {
-                Some(value) => Command::Set { key, value: Value::new(*value).ok()? },
-                None => {
-                    committed_store(cluster)?.get(&key)?;
-                    Command::Delete { key }
-                }
-            };
-            let operation = Operation::Write(command);
-            Some(Action::Request { client: ClientId::YOU, operation, via: cluster.leader() })
-        };
+    pub(super) fn of(demonstration: Demonstration) -> Option<&'static Self> {
+        PLOTS.into_iter().find(|plot| plot.demonstration == demonstration)
+    }
 
-        let additions = [ADA, BOB].into_iter().filter_map(|name| to(name, ActorAction::Add));
-        additions.chain(self.data.iter().filter_map(write)).chain(self.steps[0].actions()).collect()
+    /// The actions that add the clients and begin the first step, which also writes the data.
+    pub(super) fn setup(&self, cluster: &Cluster) -> Vec<Action> {
+        let is_missing =
+            |key: &Key| committed_store(cluster).is_none_or(|it| it.get(key).is_none());
+
+        let mut actions = parse_actions("client Ada add\nclient Bob add");
+        for mut action in self.steps[0].actions() {
+            if let Action::Request { operation, via, .. } = &mut action {
+                if matches!(operation.command(), Some(Command::Delete { key }) if is_missing(key)) {
+                    continue;
+                }
+                *via = cluster.leader();
+            }
+            actions.push(action);
+        }
+        actions
     }
 }
 
 impl Step {
     const fn new(
-        tasks: &'static [(&'static str, Task<'static>)],
+        script: &'static str,
         wait: &'static str,
         tell: fn(&Stage<'_>) -> Option<Telling>,
     ) -> Self {
-        Self { replaces: None, tasks, wait, tell }
+        Self { replaces: None, script, wait, tell }
     }
 
     const fn replacing(self, index: usize) -> Self {
@@ -67,16 +72,21 @@ impl Step {
     }
 
     pub(super) fn actions(&self) -> Vec<Action> {
-        self.tasks.iter().filter_map(|(name, task)| to(name, task.action()?)).collect()
+        parse_actions(self.script)
     }
 
     pub(super) fn only_waits(&self) -> bool {
-        self.tasks.is_empty()
+        self.script.is_empty()
     }
 }
 
-fn to(name: &str, action: ActorAction) -> Option<Action> {
-    Some(Action::Actor { name: ActorName::new(name).ok()?, action })
+fn parse_actions(script: &str) -> Vec<Action> {
+    let commands = parse_script(script).expect("a plot's script is valid").into_iter();
+    let to_action = |(_, command)| match command {
+        kvorum_script::Command::Act { action, .. } => action,
+        _ => unreachable!("a plot's script has only actions"),
+    };
+    commands.map(to_action).collect()
 }
 
 /// Whether the writes that set the stage have had their responses.
@@ -84,30 +94,30 @@ fn is_set_up(stage: &Stage<'_>) -> bool {
     stage.cluster.request_traces().all(|request| !request.client.is_own())
 }
 
-pub(crate) static LOST_UPDATE: Plot = Plot {
+static LOST_UPDATE: Plot = Plot {
+    demonstration: Demonstration::LostUpdate,
     title: "The lost update",
-    data: &[(COUNTER, Some("0"))],
     steps: &[
-        Step::new(&[], "Waiting for `counter` to be set…", counter_is_ready),
+        Step::new("set counter 0", "Waiting for `counter` to be set…", counter_is_ready),
         Step::new(
-            &[(ADA, Task::Increment { retries: false }), (BOB, Task::Increment { retries: false })],
+            "client Ada increment counter\nclient Bob increment counter",
             "Waiting for Ada and Bob to read `counter`…",
             both_have_read,
         ),
-        Step::new(&[], "Waiting for both writes…", update_is_lost),
+        Step::new("", "Waiting for both writes…", update_is_lost),
         Step::new(
-            &[(ADA, Task::Increment { retries: true }), (BOB, Task::Increment { retries: true })],
+            "client Ada increment counter retry\nclient Bob increment counter retry",
             "Now for the same run with a cure. Waiting for Ada and Bob to read `counter`…",
             both_have_read,
         )
         .replacing(1),
-        Step::new(&[], "Waiting for both writes…", one_write_is_rejected),
-        Step::new(&[], "Waiting for the retry…", both_additions_count),
+        Step::new("", "Waiting for both writes…", one_write_is_rejected),
+        Step::new("", "Waiting for the retry…", both_additions_count),
     ],
 };
 
 fn counter_is_ready(stage: &Stage<'_>) -> Option<Telling> {
-    stage.revision_if(COUNTER, "0")?;
+    stage.revision_if("counter", "0")?;
     require(is_set_up(stage) && stage.both().iter().all(|actor| stage.is_idle(actor)))?;
 
     let text = "`counter` is 0, and Ada and Bob each want to add 1. To do that, a client reads the \
@@ -116,7 +126,7 @@ fn counter_is_ready(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn both_have_read(stage: &Stage<'_>) -> Option<Telling> {
-    let revision = stage.revision_if(COUNTER, "0")?;
+    let revision = stage.revision_if("counter", "0")?;
     let has_read = |actor: &&Actor| {
         matches!(actor.belief, Belief::Counter { read: 0, .. }) && stage.is_right(actor)
     };
@@ -138,7 +148,7 @@ fn both_have_read(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn update_is_lost(stage: &Stage<'_>) -> Option<Telling> {
-    let revision = stage.revision_if(COUNTER, "1")?;
+    let revision = stage.revision_if("counter", "1")?;
     let has_added = |actor: &&Actor| matches!(actor.belief, Belief::Incremented { read: 0, .. });
     require(stage.both().iter().all(has_added))?;
 
@@ -154,7 +164,7 @@ fn update_is_lost(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn one_write_is_rejected(stage: &Stage<'_>) -> Option<Telling> {
-    let revision = stage.revision_if(COUNTER, "1")?;
+    let revision = stage.revision_if("counter", "1")?;
     let (late, first) = stage.either_way().into_iter().find(|(late, first)| {
         matches!(late.belief, Belief::Conflict { .. })
             && matches!(first.belief, Belief::Incremented { read: 0, .. })
@@ -169,7 +179,7 @@ fn one_write_is_rejected(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn both_additions_count(stage: &Stage<'_>) -> Option<Telling> {
-    let revision = stage.revision_if(COUNTER, "2")?;
+    let revision = stage.revision_if("counter", "2")?;
     let (late, _) = stage.either_way().into_iter().find(|(late, first)| {
         matches!(late.belief, Belief::Incremented { read: 1, .. })
             && matches!(first.belief, Belief::Incremented { read: 0, .. })
@@ -182,42 +192,38 @@ fn both_additions_count(stage: &Stage<'_>) -> Option<Telling> {
     Some(Telling::new(text, &[late]).at_entry(stage.index_of(revision)))
 }
 
-const fn write(value: &'static str, is_fenced: bool) -> Task<'static> {
-    Task::Write { value, is_fenced }
-}
-
-pub(crate) static FROZEN_HOLDER: Plot = Plot {
+static FROZEN_HOLDER: Plot = Plot {
+    demonstration: Demonstration::FrozenHolder,
     title: "The frozen lock holder",
-    data: &[(LOCK, None), (REPORT, None)],
     steps: &[
-        Step::new(&[], "Waiting for `lock` to be free…", lock_is_ready),
+        Step::new("delete lock\ndelete report", "Waiting for `lock` to be free…", lock_is_ready),
         Step::new(
-            &[(ADA, Task::Lock), (ADA, write("draft", false))],
+            "client Ada lock lock\nclient Ada write report draft",
             "Waiting for Ada to take the lock and write…",
             ada_has_written,
         ),
-        Step::new(&[(BOB, Task::Lock)], "Waiting for Bob to try the lock…", bob_is_waiting),
+        Step::new("client Bob lock lock", "Waiting for Bob to try the lock…", bob_is_waiting),
         Step::new(
-            &[(ADA, Task::Pause), (ADA, write("old", false)), (BOB, write("final", false))],
+            "client Ada pause\nclient Ada write report old\nclient Bob write report final",
             "Waiting for Ada to freeze…",
             ada_is_frozen,
         ),
-        Step::new(&[], "Waiting for the lock to expire…", lock_has_expired),
-        Step::new(&[], "Waiting for Bob to take the lock and write…", bob_has_written),
-        Step::new(&[(ADA, Task::Resume)], "Waiting for Ada's write…", late_write_does_damage),
+        Step::new("", "Waiting for the lock to expire…", lock_has_expired),
+        Step::new("", "Waiting for Bob to take the lock and write…", bob_has_written),
+        Step::new("client Ada resume", "Waiting for Ada's write…", late_write_does_damage),
         Step::new(
-            &[(ADA, Task::Pause), (ADA, write("old", true)), (BOB, write("final", true))],
+            "client Ada pause\nclient Ada write report old fenced\nclient Bob write report final fenced",
             "Now for the same run with a cure. Waiting for Ada to freeze…",
             ada_is_frozen,
         )
         .replacing(3),
-        Step::new(&[], "Waiting for the lock to expire, and for Bob to write…", bob_has_written),
-        Step::new(&[(ADA, Task::Resume)], "Waiting for Ada's write…", late_write_bounces_off),
+        Step::new("", "Waiting for the lock to expire, and for Bob to write…", bob_has_written),
+        Step::new("client Ada resume", "Waiting for Ada's write…", late_write_bounces_off),
     ],
 };
 
 fn lock_is_ready(stage: &Stage<'_>) -> Option<Telling> {
-    require(is_set_up(stage) && stage.stored(LOCK).is_none())?;
+    require(is_set_up(stage) && stage.stored("lock").is_none())?;
     require(stage.both().iter().all(|actor| stage.is_idle(actor)))?;
 
     let text = "Ada and Bob both want to write `report`, so they agree to take a lock first. The \
@@ -227,7 +233,7 @@ fn lock_is_ready(stage: &Stage<'_>) -> Option<Telling> {
 
 fn ada_has_written(stage: &Stage<'_>) -> Option<Telling> {
     let token = stage.token(stage.ada)?;
-    stage.revision_if(REPORT, "draft")?;
+    stage.revision_if("report", "draft")?;
     require(stage.has_finished_writing(stage.ada))?;
 
     let entry = stage.index_of(token);
@@ -279,7 +285,7 @@ fn lock_has_expired(stage: &Stage<'_>) -> Option<Telling> {
     let token = frozen_token(stage)?;
     // The lock could also have been deleted or overwritten by hand.
     let ends_lock = |request: &Request| {
-        request.command.expiries().iter().any(|it| it.key.as_str() == LOCK && it.since.0 >= token)
+        request.command.expiries().iter().any(|it| it.key.as_str() == "lock" && it.since.0 >= token)
     };
     let expiry = find_entry(stage.cluster, &ends_lock)?;
 
@@ -293,7 +299,7 @@ fn lock_has_expired(stage: &Stage<'_>) -> Option<Telling> {
 fn bob_has_written(stage: &Stage<'_>) -> Option<Telling> {
     let old_token = frozen_token(stage)?;
     let token = stage.token(stage.bob)?;
-    let revision = stage.revision_if(REPORT, "final")?;
+    let revision = stage.revision_if("report", "final")?;
     require(stage.has_finished_writing(stage.bob))?;
 
     let text = format!(
@@ -304,9 +310,9 @@ fn bob_has_written(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn late_write_does_damage(stage: &Stage<'_>) -> Option<Telling> {
-    let revision = stage.revision_if(REPORT, "old")?;
+    let revision = stage.revision_if("report", "old")?;
     let Some((index, Anomaly::StaleWrite { lock, .. })) = &stage.ada.anomaly else { return None };
-    require(index.get() == stage.index_of(revision) && lock.value.as_ref()?.as_str() == BOB)?;
+    require(index.get() == stage.index_of(revision) && lock.value.as_ref()?.as_str() == "Bob")?;
     require(stage.has_finished_writing(stage.ada))?;
 
     let text = "Ada woke up and wrote `report = old` while Bob held the lock. Raft committed that \
@@ -315,7 +321,7 @@ fn late_write_does_damage(stage: &Stage<'_>) -> Option<Telling> {
 }
 
 fn late_write_bounces_off(stage: &Stage<'_>) -> Option<Telling> {
-    stage.revision_if(REPORT, "final")?;
+    stage.revision_if("report", "final")?;
     let Some((index, Anomaly::Fenced { token, lock })) = &stage.ada.anomaly else { return None };
     require(lock.value.is_some() && stage.has_finished_writing(stage.ada))?;
 
@@ -327,45 +333,50 @@ fn late_write_bounces_off(stage: &Stage<'_>) -> Option<Telling> {
     Some(Telling::new(text, &[stage.ada]).at_entry(index.get()))
 }
 
-pub(crate) static HALF_TRANSFER: Plot = Plot {
+static HALF_TRANSFER: Plot = Plot {
+    demonstration: Demonstration::HalfTransfer,
     title: "Half a transfer",
-    data: &[(CHECKING, Some("100")), (SAVINGS, Some("0"))],
     steps: &[
-        Step::new(&[(BOB, Task::WatchAccounts)], "Waiting for the balances…", accounts_are_ready),
         Step::new(
-            &[(ADA, Task::Transfer { is_atomic: false })],
+            "set checking 100\nset savings 0\nclient Bob watch checking savings",
+            "Waiting for the balances…",
+            accounts_are_ready,
+        ),
+        Step::new(
+            "client Ada transfer checking savings 50",
             "Waiting for Ada's first write…",
             first_write_is_half,
         ),
-        Step::new(&[(ADA, Task::Kill)], "Waiting for Bob to see the balances…", money_is_gone),
+        Step::new("client Ada kill", "Waiting for Bob to see the balances…", money_is_gone),
         Step::new(
-            &[(ADA, Task::Transfer { is_atomic: true })],
+            "client Ada transfer checking savings 50 atomic",
             "Now for the same run with a cure. Waiting for Ada to read the balances…",
             transaction_is_planned,
         )
         .replacing(1),
-        Step::new(&[], "Waiting for Ada's first write…", first_write_is_whole),
-        Step::new(&[(ADA, Task::Kill)], "Waiting for Bob to see the balances…", money_is_safe),
+        Step::new("", "Waiting for Ada's first write…", first_write_is_whole),
+        Step::new("client Ada kill", "Waiting for Bob to see the balances…", money_is_safe),
     ],
 };
 
 /// The revisions of the two accounts, provided that they have these balances.
 fn balances(stage: &Stage<'_>, checking: &str, savings: &str) -> Option<(u64, u64)> {
-    Some((stage.revision_if(CHECKING, checking)?, stage.revision_if(SAVINGS, savings)?))
+    Some((stage.revision_if("checking", checking)?, stage.revision_if("savings", savings)?))
 }
 
 fn bob_sees_balances(stage: &Stage<'_>) -> bool {
     let Belief::Sees(readings) = &stage.bob.belief else { return false };
-    readings.iter().map(|reading| reading.key.as_str()).eq([CHECKING, SAVINGS])
+    readings.iter().map(|reading| reading.key.as_str()).eq(["checking", "savings"])
         && stage.is_right(stage.bob)
 }
 
-/// Keeps a step from stopping while Bob's card still has the old balances. It doesn't wait for a
-/// Bob who has been stopped or cut off.
-fn once_bob_has_looked(stage: &Stage<'_>, telling: Telling) -> Telling {
+/// Keeps a step about Ada's write from stopping while Bob's card still has the old balances. It
+/// doesn't wait for a Bob who has been stopped or cut off.
+fn once_bob_has_looked(stage: &Stage<'_>, text: impl Into<String>, revision: u64) -> Telling {
     let is_reading = stage.bob.status == Status::Running
         && matches!(stage.bob.routine, Some(Routine::Watch { .. }))
         && !stage.cluster.network().has_cut_clients();
+    let telling = Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision));
     Telling { is_pictured: !is_reading || stage.is_right(stage.bob), ..telling }
 }
 
@@ -385,10 +396,7 @@ fn first_write_is_half(stage: &Stage<'_>) -> Option<Telling> {
 
     let text = "Ada's first write took 50 from `checking`. It takes a second write to add that to \
         `savings`.";
-    Some(once_bob_has_looked(
-        stage,
-        Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision)),
-    ))
+    Some(once_bob_has_looked(stage, text, revision))
 }
 
 fn money_is_gone(stage: &Stage<'_>) -> Option<Telling> {
@@ -420,10 +428,7 @@ fn first_write_is_whole(stage: &Stage<'_>) -> Option<Telling> {
          was no moment in between.",
         stage.index_of(revision)
     );
-    Some(once_bob_has_looked(
-        stage,
-        Telling::new(text, &[stage.ada]).at_entry(stage.index_of(revision)),
-    ))
+    Some(once_bob_has_looked(stage, text, revision))
 }
 
 fn money_is_safe(stage: &Stage<'_>) -> Option<Telling> {

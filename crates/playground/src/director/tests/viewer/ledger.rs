@@ -8,10 +8,10 @@ use kvorum_raft::{Index, Payload};
 use kvorum_sim::cluster::Cluster;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Cell {
-    pub(super) value: String,
-    pub(super) revision: u64,
-    pub(super) writer: String,
+pub(crate) struct Cell {
+    pub(crate) value: String,
+    pub(crate) revision: u64,
+    pub(crate) writer: String,
     renewed_at: u64,
 }
 
@@ -19,37 +19,37 @@ type Data = BTreeMap<String, Cell>;
 
 /// A request that was executed.
 #[derive(Debug)]
-pub(super) struct Line {
-    pub(super) index: u64,
-    pub(super) sender: String,
-    pub(super) command: Command,
-    pub(super) has_succeeded: bool,
-    pub(super) before: Data,
+pub(crate) struct Line {
+    pub(crate) index: u64,
+    pub(crate) sender: String,
+    pub(crate) command: Command,
+    pub(crate) has_succeeded: bool,
+    pub(crate) before: Data,
 }
 
 impl Line {
     /// Whether the request asked for this value, whatever came of it.
-    pub(super) fn sets(&self, key: &str, value: &str) -> bool {
+    pub(crate) fn sets(&self, key: &str, value: &str) -> bool {
         self.command.changes().any(|(changed, new)| {
             changed.as_str() == key && new.is_some_and(|new| new.as_str() == value)
         })
     }
 
     /// Who held the lock when this request ran.
-    pub(super) fn holder(&self) -> Option<&str> {
+    pub(crate) fn holder(&self) -> Option<&str> {
         self.before.get("lock").map(|cell| cell.writer.as_str())
     }
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Ledger {
-    pub(super) lines: Vec<Line>,
-    pub(super) data: Data,
-    pub(super) last_applied: u64,
+pub(crate) struct Ledger {
+    pub(crate) lines: Vec<Line>,
+    pub(crate) data: Data,
+    pub(crate) last_applied: u64,
 }
 
 impl Ledger {
-    pub(super) fn of(cluster: &Cluster) -> Self {
+    pub(crate) fn of(cluster: &Cluster) -> Self {
         let mut ledger = Self::default();
         let Some((last_applied, _)) = cluster.latest_store() else { return ledger };
         ledger.last_applied = last_applied.get();
@@ -115,46 +115,46 @@ impl Ledger {
         true
     }
 
-    pub(super) fn has(&self, key: &str, value: &str) -> bool {
+    pub(crate) fn has(&self, key: &str, value: &str) -> bool {
         self.data.get(key).is_some_and(|cell| cell.value == value)
     }
 
-    pub(super) fn revision(&self, key: &str) -> u64 {
+    pub(crate) fn revision(&self, key: &str) -> u64 {
         self.data.get(key).map_or(0, |cell| cell.revision)
     }
 
     /// Whether the keys have ever had these values at the same time.
-    pub(super) fn has_had(&self, pairs: &[(&str, &str)]) -> bool {
+    pub(crate) fn has_had(&self, pairs: &[(&str, &str)]) -> bool {
         let mut states = self.lines.iter().map(|line| &line.before).chain([&self.data]);
         states.any(|data| {
             pairs.iter().all(|(key, value)| data.get(*key).is_some_and(|it| it.value == *value))
         })
     }
 
-    pub(super) fn holder(&self) -> Option<&str> {
+    pub(crate) fn holder(&self) -> Option<&str> {
         self.data.get("lock").map(|cell| cell.writer.as_str())
     }
 
-    pub(super) fn at(&self, index: u64) -> Option<&Line> {
+    pub(crate) fn at(&self, index: u64) -> Option<&Line> {
         self.lines.iter().find(|line| line.index == index)
     }
 
-    pub(super) fn by<'a>(&'a self, sender: &'a str) -> impl Iterator<Item = &'a Line> {
+    pub(crate) fn by<'a>(&'a self, sender: &'a str) -> impl Iterator<Item = &'a Line> {
         self.lines.iter().filter(move |line| line.sender == sender)
     }
 
     /// The successful write in which `sender` gave `key` this value.
-    pub(super) fn write<'a>(&'a self, sender: &'a str, key: &str, value: &str) -> Option<&'a Line> {
+    pub(crate) fn write<'a>(&'a self, sender: &'a str, key: &str, value: &str) -> Option<&'a Line> {
         self.by(sender).find(|line| line.has_succeeded && line.sets(key, value))
     }
 
     /// The index at which `name` took the lock, if it ever did.
-    pub(super) fn token(&self, name: &str) -> Option<u64> {
+    pub(crate) fn token(&self, name: &str) -> Option<u64> {
         self.write(name, "lock", name).map(|line| line.index)
     }
 
     /// Whether an expiry has ended the lock that `name` took.
-    pub(super) fn has_expired(&self, name: &str) -> bool {
+    pub(crate) fn has_expired(&self, name: &str) -> bool {
         self.by("timer").any(|line| line.has_succeeded && line.holder() == Some(name))
     }
 }
