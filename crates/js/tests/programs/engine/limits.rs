@@ -4,31 +4,34 @@ use expect_test::{Expect, expect};
 
 use super::{START, run_events, timer};
 
-/// Runs `body` as the `start` handler, on line 3, and checks the resulting error.
+/// Runs `body` as the `start` handler, on line 3, and returns the resulting error.
+fn error_of(body: &str) -> String {
+    let program = format!("({{\n  start(node) {{\n    {body};\n  }}\n}})");
+    run_events(&program, &[START]).trim_end().to_owned()
+}
+
 #[track_caller]
 fn assert_hits_limit(body: &str, error: Expect) {
-    let program = format!("({{\n  start(node) {{\n    {body};\n  }}\n}})");
-    error.assert_eq(run_events(&program, &[START]).trim_end());
+    error.assert_eq(&error_of(body));
+}
+
+#[track_caller]
+fn assert_too_long_at(body: &str, place: &str) {
+    assert_eq!(error_of(body), format!("{place} the arrays or strings are too long for one step"));
+}
+
+#[track_caller]
+fn assert_loop_stops_at(body: &str, place: &str) {
+    let error = "a function reached the limit of 100,000 loop iterations in one step";
+    assert_eq!(error_of(body), format!("{place} {error}"));
 }
 
 #[test]
 fn an_infinite_loop_is_stopped() {
-    assert_hits_limit(
-        "while (true) { }",
-        expect!["3:12 a function reached the limit of 100,000 loop iterations in one step"],
-    );
-    assert_hits_limit(
-        "for (;;) { }",
-        expect!["2:15 a function reached the limit of 100,000 loop iterations in one step"],
-    );
-    assert_hits_limit(
-        "for (let i = 0; i >= 0; i++) { }",
-        expect!["3:21 a function reached the limit of 100,000 loop iterations in one step"],
-    );
-    assert_hits_limit(
-        "do { this.n = 1 } while (true)",
-        expect!["3:10 a function reached the limit of 100,000 loop iterations in one step"],
-    );
+    assert_loop_stops_at("while (true) { }", "3:12");
+    assert_loop_stops_at("for (;;) { }", "2:15");
+    assert_loop_stops_at("for (let i = 0; i >= 0; i++) { }", "3:21");
+    assert_loop_stops_at("do { this.n = 1 } while (true)", "3:10");
 }
 
 #[test]
@@ -61,79 +64,40 @@ fn the_number_of_effects_in_a_step_is_limited() {
 
 #[test]
 fn a_built_in_cannot_create_a_huge_string() {
-    assert_hits_limit(
-        "node.send(\"n2\", \"x\".repeat(2e6))",
-        expect!["3:31 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "this.text = \"x\".repeat(6e6)",
-        expect!["3:27 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "\"x\".repeat(1e9)",
-        expect!["3:15 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "\"x\".padEnd(1e9)",
-        expect!["3:15 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "\"x\".repeat(1e5).replaceAll(\"x\", \"y\".repeat(1e5))",
-        expect!["3:47 a function reached the limit of 100,000 loop iterations in one step"],
-    );
-    assert_hits_limit(
-        "Array(1e4).fill(\"x\".repeat(1e4)).join(\"\")",
-        expect!["3:42 the arrays or strings are too long for one step"],
-    );
+    assert_too_long_at("node.send(\"n2\", \"x\".repeat(2e6))", "3:31");
+    assert_too_long_at("this.text = \"x\".repeat(6e6)", "3:27");
+    assert_too_long_at("\"x\".repeat(1e9)", "3:15");
+    assert_too_long_at("\"x\".padEnd(1e9)", "3:15");
+    assert_loop_stops_at("\"x\".repeat(1e5).replaceAll(\"x\", \"y\".repeat(1e5))", "3:47");
+    assert_too_long_at("Array(1e4).fill(\"x\".repeat(1e4)).join(\"\")", "3:42");
 }
 
 #[test]
 fn a_built_in_cannot_iterate_over_a_huge_array() {
-    assert_hits_limit(
-        "new Array(1e9).fill(0)",
-        expect!["3:24 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "Array.from({ length: 1e9 })",
-        expect!["3:15 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "const a = []; a[4e9] = 1; a.indexOf(2)",
-        expect!["3:40 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "const a = []; a.length = 4e9; [...a]",
-        expect!["3:39 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
-        "Math.max.apply(null, { length: 1e9 })",
-        expect!["3:19 the arrays or strings are too long for one step"],
-    );
+    assert_too_long_at("new Array(1e9).fill(0)", "3:24");
+    assert_too_long_at("Array.from({ length: 1e9 })", "3:15");
+    assert_too_long_at("const a = []; a[4e9] = 1; a.indexOf(2)", "3:40");
+    assert_too_long_at("const a = []; a.length = 4e9; [...a]", "3:39");
+    assert_too_long_at("Math.max.apply(null, { length: 1e9 })", "3:19");
 }
 
 /// Repeating `a = [a, a]` is cheap, but each round doubles the work of traversing `a`.
 #[test]
 fn a_built_in_cannot_process_hugely_nested_data() {
-    assert_hits_limit(
+    assert_too_long_at(
         "let a = []; for (let i = 0; i < 50; i++) a = [a, a]; JSON.stringify(a)",
-        expect!["3:72 the arrays or strings are too long for one step"],
+        "3:72",
     );
-    assert_hits_limit(
+    assert_too_long_at(
         "let a = []; for (let i = 0; i < 50; i++) a = [a, a]; a.flat(Infinity)",
-        expect!["3:64 the arrays or strings are too long for one step"],
+        "3:64",
     );
-    assert_hits_limit(
-        "let a = []; for (let i = 0; i < 50; i++) a = [a, a]; String(a)",
-        expect!["3:64 the arrays or strings are too long for one step"],
-    );
-    assert_hits_limit(
+    assert_too_long_at("let a = []; for (let i = 0; i < 50; i++) a = [a, a]; String(a)", "3:64");
+    assert_too_long_at(
         "let a = []; for (let i = 0; i < 50000; i++) a = [a]; JSON.stringify(a)",
-        expect!["3:72 the arrays or strings are too long for one step"],
+        "3:72",
     );
-    assert_hits_limit(
-        "JSON.parse(\"[\".repeat(1e5))",
-        expect!["3:15 the arrays or strings are too long for one step"],
-    );
+    assert_too_long_at("JSON.parse(\"[\".repeat(1e5))", "3:15");
 }
 
 #[test]

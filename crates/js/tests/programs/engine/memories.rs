@@ -75,26 +75,27 @@ proptest! {
 }
 
 /// Assigns `value` to `this.log.last`, and checks the resulting error.
+fn storing_error(value: &str) -> String {
+    let program = format!("({{\n  start(node) {{\n    this.log = {{ last: {value} }};\n  }}\n}})");
+    run_events(&program, &[START]).trim_end().to_owned()
+}
+
 #[track_caller]
 fn assert_cannot_store(value: &str, error: Expect) {
-    let program = format!("({{\n  start(node) {{\n    this.log = {{ last: {value} }};\n  }}\n}})");
-    error.assert_eq(run_events(&program, &[START]).trim_end());
+    error.assert_eq(&storing_error(value));
+}
+
+#[track_caller]
+fn assert_not_plain(value: &str, problem: &str) {
+    let advice = "you can store and send only strings, numbers, booleans, null, arrays, \
+                  plain objects, Maps, and Sets";
+    assert_eq!(storing_error(value), format!("3:10 {problem}: {advice}"));
 }
 
 #[test]
 fn functions_and_symbols_cannot_be_stored() {
-    assert_cannot_store(
-        "() => 1",
-        expect![
-            "3:10 `this.log.last` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "Symbol(\"a\")",
-        expect![
-            "3:10 `this.log.last` is a symbol: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
+    assert_not_plain("() => 1", "`this.log.last` is a function");
+    assert_not_plain("Symbol(\"a\")", "`this.log.last` is a symbol");
     assert_cannot_store(
         "new Map([[\"a\", [() => 1]]])",
         expect![[
@@ -105,48 +106,13 @@ fn functions_and_symbols_cannot_be_stored() {
 
 #[test]
 fn objects_that_are_not_plain_data_cannot_be_stored() {
-    assert_cannot_store(
-        "node",
-        expect![
-            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "new Error(\"a\")",
-        expect![
-            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "[1].values()",
-        expect![
-            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "{ get a() { return 1 } }",
-        expect![
-            "3:10 `this.log.last.a` is a getter or setter: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "{ [Symbol.iterator]: 1 }",
-        expect![
-            "3:10 `this.log.last` is an object with symbols: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "Object.create({ a: 1 })",
-        expect![
-            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
-    assert_cannot_store(
-        "Object(1)",
-        expect![
-            "3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"
-        ],
-    );
+    assert_not_plain("node", "`this.log.last` is not plain data");
+    assert_not_plain("new Error(\"a\")", "`this.log.last` is not plain data");
+    assert_not_plain("[1].values()", "`this.log.last` is not plain data");
+    assert_not_plain("{ get a() { return 1 } }", "`this.log.last.a` is a getter or setter");
+    assert_not_plain("{ [Symbol.iterator]: 1 }", "`this.log.last` is an object with symbols");
+    assert_not_plain("Object.create({ a: 1 })", "`this.log.last` is not plain data");
+    assert_not_plain("Object(1)", "`this.log.last` is not plain data");
 }
 
 #[test]

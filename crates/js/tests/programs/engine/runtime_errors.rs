@@ -6,74 +6,73 @@ use super::{START, first_step, run_events, set_request};
 
 /// Runs `statement` on line 3 of a program that has the constants `LIMITS` and `NAMES` and the
 /// function `help`.
-#[track_caller]
-fn assert_mutation_fails(statement: &str, error: Expect) {
+fn mutation_error(statement: &str) -> String {
     let program = format!(
         "const LIMITS = {{ low: 1, all: [] }}, NAMES = new Set([\"a\"]);\n\
          function help() {{ }}\n({{ start(node) {{ {statement} }} }})"
     );
-    error.assert_eq(run_events(&program, &[START]).trim_end());
+    run_events(&program, &[START]).trim_end().to_owned()
+}
+
+#[track_caller]
+fn assert_mutation_fails(statement: &str, error: Expect) {
+    error.assert_eq(&mutation_error(statement));
+}
+
+#[track_caller]
+fn assert_read_only(statement: &str, place: &str, field: &str) {
+    let error = "is read-only: keep data that changes in a field of `this`";
+    assert_eq!(mutation_error(statement), format!("{place} `{field}` {error}"));
 }
 
 /// Runs `body` as the `start` handler, beginning on line 6. The program also has a function `help`,
 /// which uses `this` on line 2.
-#[track_caller]
-fn assert_start_fails(body: &str, error: Expect) {
+fn start_error(body: &str) -> String {
     let program = format!(
         "function help() {{\n  this.term = 1;\n}}\n({{\n  start(node) {{\n    {body};\n  }}\n}})"
     );
-    error.assert_eq(run_events(&program, &[START]).trim_end());
+    run_events(&program, &[START]).trim_end().to_owned()
+}
+
+#[track_caller]
+fn assert_start_fails(body: &str, error: Expect) {
+    error.assert_eq(&start_error(body));
+}
+
+#[track_caller]
+fn assert_undefined(body: &str, place: &str, value: &str) {
+    assert_eq!(start_error(body), format!("{place} `{value}` is undefined or null here"));
 }
 
 /// `LIMITS`, `NAMES`, and `help` are declared at the top of the program.
 #[test]
 fn top_level_constants_and_functions_are_read_only() {
-    assert_mutation_fails(
-        "LIMITS.low = 2",
-        expect!["3:18 `low` is read-only: keep data that changes in a field of `this`"],
-    );
-    assert_mutation_fails(
-        "LIMITS.all.push(2)",
-        expect!["3:33 `0` is read-only: keep data that changes in a field of `this`"],
-    );
+    assert_read_only("LIMITS.low = 2", "3:18", "low");
+    assert_read_only("LIMITS.all.push(2)", "3:33", "0");
     assert_mutation_fails("NAMES.add(\"b\")", expect!["3:27 a constant can't be changed"]);
     assert_mutation_fails("NAMES.clear()", expect!["3:29 a constant can't be changed"]);
-    assert_mutation_fails(
-        "help.count = 1",
-        expect!["3:18 `count` is read-only: keep data that changes in a field of `this`"],
-    );
-    assert_mutation_fails(
-        "Object.assign(LIMITS, { low: 2 })",
-        expect!["3:31 `low` is read-only: keep data that changes in a field of `this`"],
-    );
+    assert_read_only("help.count = 1", "3:18", "count");
+    assert_read_only("Object.assign(LIMITS, { low: 2 })", "3:31", "low");
 }
 
 #[test]
 fn built_in_objects_are_read_only() {
-    assert_mutation_fails(
-        "Array.prototype.x = 1",
-        expect!["3:18 `x` is read-only: keep data that changes in a field of `this`"],
-    );
+    assert_read_only("Array.prototype.x = 1", "3:18", "x");
     assert_mutation_fails(
         "Object.prototype.toString = 1",
         expect!["3:18 cannot redefine property: toString"],
     );
-    assert_mutation_fails(
-        "Math.PI = 3",
-        expect!["3:18 `PI` is read-only: keep data that changes in a field of `this`"],
-    );
-    assert_mutation_fails(
+    assert_read_only("Math.PI = 3", "3:18", "PI");
+    assert_read_only(
         "[].values().__proto__ = 1; Object.getPrototypeOf([].values()).next = 1",
-        expect!["3:66 `next` is read-only: keep data that changes in a field of `this`"],
+        "3:66",
+        "next",
     );
 }
 
 #[test]
 fn handlers_and_the_node_object_are_read_only() {
-    assert_mutation_fails(
-        "this.start = 1",
-        expect!["3:18 `start` is read-only: keep data that changes in a field of `this`"],
-    );
+    assert_read_only("this.start = 1", "3:18", "start");
     assert_mutation_fails(
         "node.leader = 1",
         expect!["3:18 `node.leader` can't be set: what a node remembers is in `this`"],
@@ -188,27 +187,20 @@ fn reply_rejects_an_invalid_request_id_or_value() {
 
 #[test]
 fn using_an_undefined_value_names_the_expression() {
-    assert_start_fails("this.votes.add(1)", expect!["6:5 `this.votes` is undefined or null here"]);
-    assert_start_fails(
-        "for (const entry of this.log) { }",
-        expect!["6:25 `this.log` is undefined or null here"],
-    );
-    assert_start_fails(
-        "const { a } = this.log",
-        expect!["6:19 `this.log` is undefined or null here"],
-    );
-    assert_start_fails("null.x = 1", expect!["6:5 `null` is undefined or null here"]);
-    assert_start_fails(
-        "[3, 1].sort((a, b) => a.x.y)",
-        expect!["6:31 `a.x` is undefined or null here"],
-    );
-    assert_start_fails(
+    assert_undefined("this.votes.add(1)", "6:5", "this.votes");
+    assert_undefined("for (const entry of this.log) { }", "6:25", "this.log");
+    assert_undefined("const { a } = this.log", "6:19", "this.log");
+    assert_undefined("null.x = 1", "6:5", "null");
+    assert_undefined("[3, 1].sort((a, b) => a.x.y)", "6:31", "a.x");
+    assert_undefined(
         "const a = 1;\n    this.term = 2;\n    const b = [this.log.size, this.log.last.term]",
-        expect!["8:25 `this.log` is undefined or null here"],
+        "8:25",
+        "this.log",
     );
-    assert_start_fails(
+    assert_undefined(
         "const list = [1, 2]\n    list.forEach((x) => this.votes[x].push(x))",
-        expect!["7:36 `this.votes` is undefined or null here"],
+        "7:36",
+        "this.votes",
     );
 }
 
@@ -269,14 +261,12 @@ fn an_error_from_a_built_in_keeps_its_message() {
 #[test]
 fn an_undefined_value_is_named_only_if_its_expression_is_known() {
     // The error names the list element that is undefined.
-    assert_start_fails(
+    assert_undefined(
         "const e = [], at = 1;\n    this.x = at === 0 ? 0 : e[at - 1].t",
-        expect!["7:39 `e[at - 1]` is undefined or null here"],
+        "7:39",
+        "e[at - 1]",
     );
-    assert_start_fails(
-        "const list = [];\n    const [a] = list[1];",
-        expect!["7:17 `list[1]` is undefined or null here"],
-    );
+    assert_undefined("const list = [];\n    const [a] = list[1];", "7:17", "list[1]");
 
     // For a parameter or the result of a call, it only says that destructuring failed.
     assert_start_fails(
