@@ -12,8 +12,7 @@ use crate::raft_paper::server::{Server, position, request_vote};
 /// so that clients can look for the new leader.
 #[test]
 fn a_leader_that_cannot_reach_a_majority_steps_down() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.at(5).step(Input::Read(ReadId(1), ReadMode::ReadIndex));
 
     // Nobody responds, but the leader waits for a full election timeout.
@@ -45,8 +44,7 @@ fn only_the_leader_serves_clients() {
     assert_eq!(effects.proposed, Some(Err(refusal)));
 
     // This time n1 is the leader, and has a read waiting for confirmation.
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.step(Input::Read(id, ReadMode::ReadIndex));
 
     // A message from term 9 deposes it.

@@ -18,8 +18,7 @@ use crate::raft_paper::server::{
 /// that term on to any outdated leader that contacts it.
 #[test]
 fn a_leader_steps_down_when_it_sees_a_higher_term() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
 
     // A response from term 9 makes it step down and save the new term.
     let effects = server.receive(2, 9, Message::RequestVoteResponse { vote_granted: false });

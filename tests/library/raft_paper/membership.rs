@@ -110,8 +110,7 @@ fn a_learner_has_no_election_timer() {
 /// committed an entry in its own term.
 #[test]
 fn membership_changes_happen_one_at_a_time() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
 
     // The leader's no-op isn't committed yet.
     let too_early = server.step(add(4));
@@ -207,8 +206,7 @@ fn a_leader_that_demotes_itself_steps_down_after_the_commit() {
 /// doesn't count its own copy.
 #[test]
 fn a_leader_that_removes_itself_steps_down_after_the_commit() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.sync();
     server.receive_ack(2, 1);
 
@@ -425,8 +423,7 @@ fn repeating_a_finished_change_reports_no_change() {
 /// A cluster has to keep at least one voter, or it could never decide anything again.
 #[test]
 fn the_last_voter_cannot_be_removed() {
-    let mut server = Server::new(1, 1, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(1, 1, &[]);
     server.sync();
 
     assert_eq!(server.step(remove(1)).change, Some(Err(Refusal::LastServer)));

@@ -21,8 +21,7 @@ fn sent_round(effects: &Effects) -> Option<u64> {
 /// responses to a round of heartbeats that it sent after the read arrived.
 #[test]
 fn a_read_waits_for_a_commit_and_a_round_of_heartbeats() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
 
     // The read arrives before the no-op is committed.
     let id = ReadId(5);
@@ -65,8 +64,7 @@ fn a_lease_starts_when_the_acknowledged_heartbeat_was_sent() {
 /// Thesis 6.4: a single round of heartbeats confirms every read that's waiting for one.
 #[test]
 fn one_round_of_heartbeats_confirms_all_waiting_reads() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     for id in 1..=3 {
         server.step(Input::Read(ReadId(id), ReadMode::ReadIndex));
     }
@@ -122,8 +120,7 @@ fn the_read_index_is_the_commit_index_when_the_read_arrived() {
 /// until it has committed an entry in its own term.
 #[test]
 fn a_new_leader_cannot_serve_lease_reads_right_away() {
-    let mut server = Server::new(1, 3, 1, &[1]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[1]);
     assert_eq!(server.node.lease_end(), None);
     assert_eq!(server.step(Input::Read(ReadId(1), ReadMode::Lease)).reads, []);
 

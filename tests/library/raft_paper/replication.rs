@@ -82,8 +82,7 @@ fn a_follower_commits_only_entries_known_to_match_the_leader() {
 #[test]
 fn entries_from_earlier_terms_are_not_committed_by_counting_replicas() {
     // n1 wins term 3 and appends its no-op at index 3.
-    let mut server = Server::new(1, 5, 2, &[1, 2]);
-    server.win_election();
+    let mut server = Server::elected(5, 2, &[1, 2]);
     server.sync();
 
     // A majority has entry 2, but it's from term 2.
@@ -101,8 +100,7 @@ fn entries_from_earlier_terms_are_not_committed_by_counting_replicas() {
 /// whole term.
 #[test]
 fn a_leader_skips_back_over_a_conflicting_term() {
-    let mut server = Server::new(1, 3, 6, &[1, 1, 4, 4, 5, 6]);
-    server.win_election();
+    let mut server = Server::elected(3, 6, &[1, 1, 4, 4, 5, 6]);
 
     // n2 has a conflicting entry from term 2 at index 6, and that term starts at index 3.
     let result = AppendResult::Conflict {
@@ -123,8 +121,7 @@ fn a_leader_skips_back_over_a_conflicting_term() {
 /// Thesis 10.2.1: the leader limits how many unacknowledged entries it sends to a follower.
 #[test]
 fn the_number_of_entries_in_flight_is_limited() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.sync();
     server.receive_ack(2, 1);
 
@@ -140,8 +137,7 @@ fn the_number_of_entries_in_flight_is_limited() {
 /// Thesis 10.2.2: commands that arrive together are written to disk together and sent together.
 #[test]
 fn batched_commands_share_writes_and_messages() {
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.sync();
     for follower in [2, 3] {
         server.receive_ack(follower, 1);

@@ -64,11 +64,17 @@ impl Server {
         Self { node, now: time_at(1), size, pending_writes: Vec::new(), disk }
     }
 
+    /// Starts n1 as [`Server::new`] does, and lets it win the election for the next term.
+    pub(crate) fn elected(size: u32, term: u64, log_terms: &[u64]) -> Self {
+        let mut server = Self::new(1, size, term, log_terms);
+        server.win_election();
+        server
+    }
+
     /// Returns n1 as the leader of term 2. Its no-op, entry 1, has been acknowledged by every
     /// follower, committed, and applied.
     pub(crate) fn established_leader(size: u32) -> Self {
-        let mut server = Self::new(1, size, 1, &[]);
-        server.win_election();
+        let mut server = Self::elected(size, 1, &[]);
         server.sync();
         for voter in 2..=size {
             server.receive_ack(voter, 1);

@@ -41,8 +41,7 @@ fn a_leader_sends_timeout_now_once_the_target_is_up_to_date() {
 #[test]
 fn a_transfer_target_can_catch_up_from_a_snapshot() {
     // The leader compacts its whole log before n3 has acknowledged anything.
-    let mut server = Server::new(1, 3, 1, &[]);
-    server.win_election();
+    let mut server = Server::elected(3, 1, &[]);
     server.sync();
     server.receive_ack(2, 1);
     server.apply_committed();
