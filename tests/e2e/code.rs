@@ -241,8 +241,8 @@ async fn the_editor_works_on_a_projector_and_is_read_only_on_a_phone() -> Outcom
             page.resize(390, 844).await?;
             let is_read_only = "return !!document.querySelector('code-editor').shadowRoot
                 .querySelector('[aria-readonly=true]')";
-            page.wait_until("a read-only editor", async || {
-                Ok((page.run_js(is_read_only).await? == true).then_some(()))
+            page.wait_for("a read-only editor", async || {
+                Ok(page.run_js(is_read_only).await? == true)
             })
             .await?;
             Ok(())

@@ -174,8 +174,7 @@ async fn a_client_can_be_named_started_and_cut_off_with_the_keyboard() -> Outcom
             let leader = page.wait_for_leader_except(&[]).await?;
             let press = async |name: &str| {
                 page.find("button", name).await?;
-                page.tab_to("button", name).await?;
-                page.press_keys(Key::Enter + "").await
+                page.press_enter_on("button", name).await
             };
             press("Add client").await?;
 

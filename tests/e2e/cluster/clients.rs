@@ -41,8 +41,8 @@ async fn the_keyboard_can_list_the_operations_and_jump_to_one() -> Outcome {
             page.press_keys(Key::Tab + "").await?;
             page.press_keys(Key::Tab + "").await?;
             page.press_keys(Key::Enter + "").await?;
-            page.wait_until("an earlier instant", async || {
-                Ok((page.text_of("timer", "Cluster time").await? != now).then_some(()))
+            page.wait_for("an earlier instant", async || {
+                Ok(page.text_of("timer", "Cluster time").await? != now)
             })
             .await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
@@ -83,8 +83,8 @@ async fn non_linearizable_operations_are_listed_and_link_to_their_requests() -> 
             let request_time = time_button.text().await?;
             time_button.focus().await?;
             let is_highlighted = "return document.querySelector('.journey[data-lit]') !== null";
-            page.wait_until("the request is marked", async || {
-                Ok((page.run_js(is_highlighted).await? == true).then_some(()))
+            page.wait_for("the request is marked", async || {
+                Ok(page.run_js(is_highlighted).await? == true)
             })
             .await?;
 
@@ -124,10 +124,10 @@ async fn hovering_over_a_bar_describes_it_even_after_a_long_idle_period() -> Out
             // Speed up, and let the cluster run without requests until its clock passes 10 s.
             page.click("button", "Play").await?;
             page.press_keys("+++++++").await?;
-            page.wait_until("ten seconds of cluster time", async || {
+            page.wait_for("ten seconds of cluster time", async || {
                 let now = page.text_of("timer", "Cluster time").await?;
                 let now: f64 = now.trim_end_matches(" s").parse().expect("seconds");
-                Ok((now > 10.0).then_some(()))
+                Ok(now > 10.0)
             })
             .await?;
             page.click("button", "Pause").await?;

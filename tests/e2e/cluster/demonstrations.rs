@@ -86,8 +86,7 @@ async fn a_demonstration_can_be_followed_by_keyboard_and_shared_without_a_warnin
 
             // After you take one step, a single Tab reaches the next.
             page.fast_forward(page.find("button", &first_step)).await?;
-            page.tab_to("button", &first_step).await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", &first_step).await?;
             page.fast_forward(page.find("button", &second_step)).await?;
             page.press_keys(Key::Tab).await?;
             page.wait_for_focus("button", &second_step).await?;

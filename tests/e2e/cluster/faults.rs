@@ -17,9 +17,9 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
             // Open the second message in the list with the keyboard.
             page.press_keys("m").await?;
             page.find("dialog", "Messages in flight").await?;
-            page.wait_until("the focus on the first message", async || {
+            page.wait_for("the focus on the first message", async || {
                 let (role, name) = page.focused_role_and_name().await?;
-                Ok((role == "button" && name.starts_with("PreVote ")).then_some(()))
+                Ok(role == "button" && name.starts_with("PreVote "))
             })
             .await?;
             page.press_keys(Key::Down + "").await?;
@@ -33,8 +33,8 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
             // *Delay* postpones its arrival by 50 ms.
             let original_ms = arrival_time_ms(page, &dialog).await?;
             page.click("button", "Delay").await?;
-            page.wait_until("a later arrival", async || {
-                Ok((arrival_time_ms(page, &dialog).await? == original_ms + 50).then_some(()))
+            page.wait_for("a later arrival", async || {
+                Ok(arrival_time_ms(page, &dialog).await? == original_ms + 50)
             })
             .await?;
 
@@ -42,9 +42,9 @@ async fn a_message_can_be_inspected_delayed_and_dropped() -> Outcome {
             page.press_keys(Key::Tab + "200").await?;
             for delay_ms in [250, 450] {
                 page.click("button", "Delay").await?;
-                page.wait_until(&format!("a total delay of {delay_ms} ms"), async || {
+                page.wait_for(&format!("a total delay of {delay_ms} ms"), async || {
                     let arrival_ms = arrival_time_ms(page, &dialog).await?;
-                    Ok((arrival_ms == original_ms + delay_ms).then_some(()))
+                    Ok(arrival_ms == original_ms + delay_ms)
                 })
                 .await?;
             }
@@ -67,10 +67,10 @@ async fn clicking_a_moving_message_opens_it_and_pauses_playback() -> Outcome {
 
             // Keep clicking halfway between the two nodes until a message passes by.
             let midpoint = page.midpoint_between_cards(1, 2).await?;
-            page.wait_until("a message under the pointer", async || {
+            page.wait_for("a message under the pointer", async || {
                 click_at(page, midpoint).await?;
                 let opened = page.run_js(OPEN_DIALOG_NAME).await?;
-                Ok(opened.as_str().is_some_and(|name| name.starts_with("Message m")).then_some(()))
+                Ok(opened.as_str().is_some_and(|name| name.starts_with("Message m")))
             })
             .await?;
 
@@ -78,8 +78,8 @@ async fn clicking_a_moving_message_opens_it_and_pauses_playback() -> Outcome {
             page.wait_for_text("Paused to give you time to read.").await?;
 
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("a closed dialog", async || {
-                Ok(page.run_js(OPEN_DIALOG_NAME).await?.is_null().then_some(()))
+            page.wait_for("a closed dialog", async || {
+                Ok(page.run_js(OPEN_DIALOG_NAME).await?.is_null())
             })
             .await?;
             Ok(())
@@ -103,29 +103,24 @@ async fn a_link_can_be_cut_made_lossy_and_restored() -> Outcome {
 
             // Add some message loss.
             page.find("slider", "Loss n2 → n1").await?.send_keys(Key::Right + "").await?;
-            page.wait_until("a lossy link", async || {
-                Ok((modified_link_style(page).await? == "lossy").then_some(()))
-            })
-            .await?;
+            page.wait_for("a lossy link", async || Ok(modified_link_style(page).await? == "lossy"))
+                .await?;
             page.press_keys(Key::Escape + "").await?;
 
             // Reopen the link with the keyboard, from n2's card, and reset it.
-            page.tab_to("button", "Actions for n2").await?;
-            page.press_keys(Key::Enter + "").await?;
-            page.tab_to("button", "Network links…").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Actions for n2").await?;
+            page.press_enter_on("button", "Network links…").await?;
             page.find("group", "Network links for n2").await?;
-            page.wait_until("the first of its links", async || {
+            page.wait_for("the first of its links", async || {
                 let (_, name) = page.focused_role_and_name().await?;
-                Ok((name == "Link to n1 slow or lossy").then_some(()))
+                Ok(name == "Link to n1 slow or lossy")
             })
             .await?;
             page.press_keys(Key::Enter + "").await?;
             page.find("dialog", "Link between n1 and n2").await?;
-            page.tab_to("button", "Back to normal").await?;
-            page.press_keys(Key::Enter + "").await?;
-            page.wait_until("a normal link", async || {
-                Ok(modified_link_style(page).await?.is_empty().then_some(()))
+            page.press_enter_on("button", "Back to normal").await?;
+            page.wait_for("a normal link", async || {
+                Ok(modified_link_style(page).await?.is_empty())
             })
             .await?;
 
@@ -153,8 +148,7 @@ async fn dragging_a_line_partitions_the_cluster_unless_it_misses_or_is_canceled(
             page.wait_for_text_in("group", "n1", "side").await?;
             page.wait_for_text_in("list", "The cluster now", "Split 1 | 4").await?;
             page.click("button", "Heal").await?;
-            page.wait_until("no sides", async || Ok((!shows_partition(page).await?).then_some(())))
-                .await?;
+            page.wait_for("no sides", async || Ok(!shows_partition(page).await?)).await?;
 
             // A line above all the cards separates nothing.
             let top = view.y + 4.0;
@@ -166,8 +160,7 @@ async fn dragging_a_line_partitions_the_cluster_unless_it_misses_or_is_canceled(
             page.send_mouse_event("mouseMoved", (right, below)).await?;
             page.wait_for_text_in("group", "n1", "side").await?;
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("no sides", async || Ok((!shows_partition(page).await?).then_some(())))
-                .await?;
+            page.wait_for("no sides", async || Ok(!shows_partition(page).await?)).await?;
             page.send_mouse_event("mouseReleased", (right, below)).await?;
             assert!(
                 !shows_partition(page).await?,
@@ -254,9 +247,9 @@ async fn the_chaos_slider_injects_faults_and_restore_all_clears_them() -> Outcom
             // Turn it off again.
             page.click("button", "Pause").await?;
             page.find("slider", "Chaos").await?.send_keys(Key::Home + "").await?;
-            page.wait_until("no chip", async || {
+            page.wait_for("no chip", async || {
                 let chips = page.text_of("list", "The cluster now").await?;
-                Ok((!chips.contains("Chaos")).then_some(()))
+                Ok(!chips.contains("Chaos"))
             })
             .await?;
 
@@ -265,8 +258,8 @@ async fn the_chaos_slider_injects_faults_and_restore_all_clears_them() -> Outcom
             if restore_all.is_enabled().await? {
                 page.click_element(&restore_all).await?;
             }
-            page.wait_until("nothing broken", async || {
-                Ok((!page.find("button", "Restore all").await?.is_enabled().await?).then_some(()))
+            page.wait_for("nothing broken", async || {
+                Ok(!page.find("button", "Restore all").await?.is_enabled().await?)
             })
             .await?;
             page.wait_for_text_in("list", "The cluster now", "of 5").await?;
@@ -338,12 +331,12 @@ async fn modified_link_style(page: &Page) -> WebDriverResult<String> {
 }
 
 async fn step_until_messages_are_in_flight(page: &Page) -> WebDriverResult<()> {
-    page.wait_until("a message in flight", async || {
+    page.wait_for("a message in flight", async || {
         page.press_keys(".").await?;
         page.press_keys("m").await?;
         let list = page.text_of("dialog", "Messages in flight").await?;
         page.press_keys(Key::Escape + "").await?;
-        Ok((!list.contains("No message")).then_some(()))
+        Ok(!list.contains("No message"))
     })
     .await
 }

@@ -221,9 +221,9 @@ async fn a_search_runs_in_the_background_and_can_be_stopped() -> Outcome {
 
             // The cluster keeps running meanwhile.
             let before = page.text_of("timer", "Cluster time").await?;
-            page.wait_until("time that passes", async || {
+            page.wait_for("time that passes", async || {
                 let now = page.text_of("timer", "Cluster time").await?;
-                Ok((now != before).then_some(()))
+                Ok(now != before)
             })
             .await?;
 
@@ -252,8 +252,7 @@ async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
             // Go back to the top and fill in every option, with "x" as an invalid seed.
             page.press_keys("x").await?;
             page.wait_for_focus("group", "Laboratory").await?;
-            page.tab_to("button", "Search options").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Search options").await?;
             page.tab_to("combobox", "Property to break").await?;
             page.press_keys("election").await?;
             page.tab_to("combobox", "Maximum nodes").await?;
@@ -286,8 +285,7 @@ async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
             page.wait_for_focus("button", "Find a failure").await?;
 
             // Watch the counterexample at a higher speed, until it pauses at the violation.
-            page.tab_to("button", "Watch it").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Watch it").await?;
             page.wait_for_focus("main", "Cluster view").await?;
             page.press_keys("+++++").await?;
             page.wait_for_text_in("list", "The cluster now", "election-safety: ").await?;
@@ -299,8 +297,7 @@ async fn a_search_can_be_set_up_run_and_watched_by_keyboard() -> Outcome {
 
 /// Turns off one kind of fault.
 async fn toggle_fault_kinds_by_keyboard(page: &Page) -> Outcome {
-    page.tab_to("summary", "Faults: all kinds").await?;
-    page.press_keys(Key::Enter + "").await?;
+    page.press_enter_on("summary", "Faults: all kinds").await?;
     page.tab_to("checkbox", "membership nodes are added and removed").await?;
     page.press_keys(" ").await?;
     page.wait_for_text("Faults: 15 of 16 kinds").await?;

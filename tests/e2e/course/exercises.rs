@@ -30,8 +30,7 @@ async fn a_student_fails_an_exercise_fixes_the_program_and_hands_it_in() -> Outc
             page.click("button", exercise.title).await?;
             page.wait_for_program(&exercise.start()).await?;
             page.wait_for_focus("group", "Task").await?;
-            page.tab_to("button", RUN_TESTS_LABEL).await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", RUN_TESTS_LABEL).await?;
             page.wait_for_report("has acknowledged a write that the backup doesn't have").await?;
             page.wait_for_marked_line("wrong", "node.reply(id, before)").await?;
             page.click("button", "Hint (3 left)").await?;
@@ -229,8 +228,8 @@ async fn a_small_screen_shows_the_wrong_line_and_the_contradicting_facts_togethe
                 page.paste_program(&program).await?;
                 page.click("button", RUN_TESTS_LABEL).await?;
                 page.wait_for_report("These facts contradict each other").await?;
-                page.wait_until("the line and the facts in sight", async || {
-                    Ok((page.run_js(IS_IN_SIGHT).await? == true).then_some(()))
+                page.wait_for("the line and the facts in sight", async || {
+                    Ok(page.run_js(IS_IN_SIGHT).await? == true)
                 })
                 .await?;
             }

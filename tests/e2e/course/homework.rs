@@ -274,9 +274,9 @@ async fn progress_can_be_imported_exported_and_deleted_after_confirmation() -> O
             )
             .await?;
             page.click("button", "Save progress as a file").await?;
-            page.wait_until("the file", async || {
+            page.wait_for("the file", async || {
                 let saved = page.run_js("return window.saved").await?;
-                Ok((saved.as_str() == Some(ONE_LESSON_DONE)).then_some(()))
+                Ok(saved.as_str() == Some(ONE_LESSON_DONE))
             })
             .await?;
 

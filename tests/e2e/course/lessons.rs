@@ -101,8 +101,7 @@ async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
         .open("?seed=1&speed=2000&mode=watch", async |page| {
             let lesson = builtin_lesson("one-copy")?;
             page.press_keys("L").await?;
-            page.tab_to("button", &lesson.heading.title).await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", &lesson.heading.title).await?;
             page.wait_until_gone("complementary", "Faults").await?;
 
             // Go through every step, and choose the first answer to each question.
@@ -141,8 +140,7 @@ async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
 
             // The summary leads to the next lesson.
             page.wait_for_text_in("region", "Guide", "What to remember").await?;
-            page.tab_to("button", "Next lesson: Who leads?").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Next lesson: Who leads?").await?;
             page.wait_for_text_in("region", "Guide", "Who leads?").await?;
 
             // Progress survives a reload. The lesson continues, and after leaving it resumes at the
@@ -270,9 +268,9 @@ async fn a_lesson_step_and_a_challenge_attempt_survive_page_navigation() -> Outc
 
 /// Waits until the *Kill n1* button is enabled, or until it's disabled if `expected` is false.
 async fn wait_for_kill_enabled(page: &Page, expected: bool) -> WebDriverResult<()> {
-    page.wait_until("the Kill button's state", async || {
+    page.wait_for("the Kill button's state", async || {
         let is_enabled = page.find("button", "Kill n1").await?.is_enabled().await?;
-        Ok((is_enabled == expected).then_some(()))
+        Ok(is_enabled == expected)
     })
     .await
 }

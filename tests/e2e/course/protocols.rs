@@ -53,8 +53,7 @@ async fn a_protocol_lesson_ends_with_a_search_that_finds_the_protocols_weakness(
                 page.press_keys(Key::Enter + "").await?;
 
                 // Start the search from the summary.
-                page.tab_to("button", &format!("Find {}", weakness.words)).await?;
-                page.press_keys(Key::Enter + "").await?;
+                page.press_enter_on("button", &format!("Find {}", weakness.words)).await?;
                 page.wait_for_program(&Example::program(weakness.example).ok_or("no example")?)
                     .await?;
                 page.wait_for_report(&format!("{}: ", weakness.property)).await?;
@@ -73,8 +72,7 @@ async fn the_protocol_comparison_matches_native_results_and_opens_their_runs() -
     Window::LAPTOP
         .open("?seed=1&paused", async |page| {
             page.press_keys("L").await?;
-            page.tab_to("button", "Compare them with Raft").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Compare them with Raft").await?;
             page.wait_for_text_in("dialog", COMPARISON, "Click one to watch the run.").await?;
 
             // Each cell shows the result that the same experiment gives natively.
@@ -89,8 +87,7 @@ async fn the_protocol_comparison_matches_native_results_and_opens_their_runs() -
             assert_eq!(page.run_js(cells).await?, serde_json::json!(expected));
 
             // A cell opens its run, which has the same digest natively. The + key speeds it up.
-            page.tab_to("button", "wrong responses").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "wrong responses").await?;
             page.wait_until_gone("dialog", COMPARISON).await?;
             page.wait_for_text(
                 "Primary and backup, the link between n1 and n3 is cut: wrong responses.",

@@ -172,8 +172,8 @@ async fn check_reconnecting(
 }
 
 async fn wait_until_running(page: &Page, node: &str) -> WebDriverResult<()> {
-    page.wait_until(&format!("{node} to be running"), async || {
-        Ok((!page.text_of("group", node).await?.contains("Down")).then_some(()))
+    page.wait_for(&format!("{node} to be running"), async || {
+        Ok(!page.text_of("group", node).await?.contains("Down"))
     })
     .await
 }

@@ -31,8 +31,7 @@ async fn open_as_first_visit(page: &Page, site: &Site) -> WebDriverResult<()> {
 async fn wait_for_time_to_advance(page: &Page) -> WebDriverResult<()> {
     let time = "return document.querySelector('[aria-label=\"Cluster time\"]').textContent";
     let before = page.run_js(time).await?;
-    page.wait_until("a later time", async || Ok((page.run_js(time).await? != before).then_some(())))
-        .await
+    page.wait_for("a later time", async || Ok(page.run_js(time).await? != before)).await
 }
 
 /// The names of the lazily loaded style sheets.

@@ -130,9 +130,9 @@ fn build_id(page: &str) -> &str {
 
 /// Waits until the browser has cached the whole release.
 async fn wait_until_cached(page: &Page) -> WebDriverResult<()> {
-    page.wait_until("the app to be cached", async || {
+    page.wait_for("the app to be cached", async || {
         let is_cached = page.run_js("return !!navigator.serviceWorker.controller").await?;
-        Ok((is_cached == true).then_some(()))
+        Ok(is_cached == true)
     })
     .await
 }
@@ -144,10 +144,8 @@ async fn wait_for_update_download(page: &Page) -> WebDriverResult<()> {
         if (!it.installing && !it.waiting) it.update().catch(() => {});
         return !!it.waiting;
     })";
-    page.wait_until("the next version", async || {
-        Ok((page.run_js(check_for_update).await? == true).then_some(()))
-    })
-    .await
+    page.wait_for("the next version", async || Ok(page.run_js(check_for_update).await? == true))
+        .await
 }
 
 /// Whether the page is running the next version.
@@ -162,10 +160,7 @@ async fn is_next_version(page: &Page) -> bool {
 async fn accept_update(page: &Page) -> WebDriverResult<()> {
     page.wait_for_text(UPDATE_NOTICE).await?;
     page.click("button", "Use it now").await?;
-    page.wait_until("the next version of the page", async || {
-        Ok(is_next_version(page).await.then_some(()))
-    })
-    .await
+    page.wait_for("the next version of the page", async || Ok(is_next_version(page).await)).await
 }
 
 #[tokio::test]
@@ -205,10 +200,8 @@ async fn the_code_mode_is_cached_on_first_use_and_then_works_offline() -> Outcom
             // The engine and the editor are cached only once the Code mode is opened.
             assert_eq!(page.run_js(COUNT_CACHED_FILES).await?, 0);
             page.click_menu_item("Code").await?;
-            page.wait_until("both files", async || {
-                Ok((page.run_js(COUNT_CACHED_FILES).await? == 2).then_some(()))
-            })
-            .await?;
+            page.wait_for("both files", async || Ok(page.run_js(COUNT_CACHED_FILES).await? == 2))
+                .await?;
 
             host.stop();
             code::check_counterexample_search(page).await
@@ -312,10 +305,7 @@ async fn the_editor_offers_an_update_if_its_files_are_gone_from_the_host() -> Ou
                 page.click("button", "OK: close this message").await?;
                 page.click("button", "Use the new version").await?;
 
-                page.wait_until("the next version", async || {
-                    Ok(is_next_version(page).await.then_some(()))
-                })
-                .await?;
+                page.wait_for("the next version", async || Ok(is_next_version(page).await)).await?;
                 page.wait_for_text_in("group", "n2", "Down").await?;
                 Ok(())
             })
@@ -346,10 +336,7 @@ async fn a_notice_offers_an_update_if_the_second_download_is_gone_from_the_host(
             page.wait_for_text("Kvorum has been updated").await?;
             page.click("button", "Use it now").await?;
 
-            page.wait_until("the next version", async || {
-                Ok(is_next_version(page).await.then_some(()))
-            })
-            .await?;
+            page.wait_for("the next version", async || Ok(is_next_version(page).await)).await?;
             Ok(())
         })
         .await

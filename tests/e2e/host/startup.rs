@@ -179,8 +179,8 @@ async fn forms_work_in_a_sandbox_that_does_not_allow_them() -> Outcome {
             "frame.querySelector('.practice-actions [type=submit]')?.click();
              return Boolean(frame.querySelector('.practice-foot .problem')?.innerText)",
         );
-        page.wait_until("a response to the answer", async || {
-            Ok((page.run_js(&check_answer).await? == true).then_some(()))
+        page.wait_for("a response to the answer", async || {
+            Ok(page.run_js(&check_answer).await? == true)
         })
         .await?;
         Ok(())

@@ -11,10 +11,10 @@ const OTHER_CLUSTER_NOTICE: &str = "HTTP clients are using a different cluster";
 /// Waits until the server has taken the cluster back from a tab that has left. A request that it
 /// forwards to that tab before noticing gets an error message instead of a list of nodes.
 async fn wait_until_server_runs_cluster(page: &Page, address: &str) -> WebDriverResult<()> {
-    page.wait_until("the server to run the cluster", async || {
+    page.wait_for("the server to run the cluster", async || {
         // Unlike a request for a key, this one doesn't resume a paused cluster.
         let status = curl_at("curl http://localhost:8080/cluster", address).await;
-        Ok(status.contains(r#""nodes":"#).then_some(()))
+        Ok(status.contains(r#""nodes":"#))
     })
     .await
 }

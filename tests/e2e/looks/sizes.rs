@@ -112,9 +112,9 @@ async fn disabling_a_rule_does_not_move_the_view_switcher() -> Outcome {
 
                 // Enable the rule again for the next size.
                 page.click("switch", Rule::SessionsInSnapshots.about().name).await?;
-                page.wait_until("all rules on again", async || {
+                page.wait_for("all rules on again", async || {
                     let now = page.text_of("list", "The cluster now").await?;
-                    Ok(now.contains("sessions-in-snapshots was off").then_some(()))
+                    Ok(now.contains("sessions-in-snapshots was off"))
                 })
                 .await?;
             }
@@ -305,9 +305,9 @@ async fn projector_mode_hides_controls_enlarges_cards_and_has_a_spotlight() -> O
                 "wins a majority and becomes leader",
             )
             .await?;
-            page.wait_until("no controls", async || {
+            page.wait_for("no controls", async || {
                 let gone = page.find_all("button", "Split").await?.is_empty();
-                Ok(gone.then_some(()))
+                Ok(gone)
             })
             .await?;
             page.wait_until("larger cards, each on the stage", async || {
@@ -367,8 +367,8 @@ async fn an_embedded_page_shows_only_the_requested_parts_and_stores_nothing() ->
                     })
                     .await?;
                     let measure = format!("return ({MEASURE})(0.25)");
-                    page.wait_until(&format!("nothing covered at {width}x{height}"), async || {
-                        Ok((page.run_js(&measure).await? == json!([])).then_some(()))
+                    page.wait_for(&format!("nothing covered at {width}x{height}"), async || {
+                        Ok(page.run_js(&measure).await? == json!([]))
                     })
                     .await?;
                 }
@@ -402,9 +402,9 @@ async fn with_reduced_motion_messages_stay_still_while_time_passes() -> Outcome 
             assert!(first != blank, "no messages were drawn");
 
             // The clock advances, but neither the canvas nor any animation does.
-            page.wait_until("time that passes", async || {
+            page.wait_for("time that passes", async || {
                 let now = page.text_of("timer", "Cluster time").await?;
-                Ok((now != clock).then_some(()))
+                Ok(now != clock)
             })
             .await?;
             assert!(first == capture_canvas(page).await?, "the messages moved");

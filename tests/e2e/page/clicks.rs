@@ -44,8 +44,7 @@ async fn clicking_a_part_of_a_card_explains_it() -> Outcome {
 
             // The node's menu offers the same explanation to keyboard users.
             page.click("button", "Actions for n1").await?;
-            page.tab_to("button", "How to read this card").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "How to read this card").await?;
             page.wait_for_text_in("dialog", "About n1", "city = Lima is entry 5 in n1's log")
                 .await?;
 

@@ -16,8 +16,7 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             // Open an incident from the dialog's second tab.
             page.press_keys(Key::Right + "").await?;
             page.wait_for_focus("tab", "Incidents").await?;
-            page.tab_to("button", "A switch that fails halfway").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "A switch that fails halfway").await?;
             page.wait_until_gone("dialog", "Explore").await?;
             page.wait_for_text_in("region", "Guide", "etcd at Cloudflare, 2020: ").await?;
             page.click("button", "Next").await?;

@@ -28,13 +28,13 @@ async fn closing_a_dialog_or_notice_restores_the_focus() -> Outcome {
             }
 
             // Step until a message is in flight.
-            page.wait_until("a message in flight", async || {
+            page.wait_for("a message in flight", async || {
                 page.click("button", "Step").await?;
                 page.press_keys("m").await?;
                 let list = page.text_of("dialog", "Messages in flight").await?;
                 page.press_keys(Key::Escape + "").await?;
                 page.wait_for_focus("button", "Step").await?;
-                Ok((!list.contains("No message")).then_some(()))
+                Ok(!list.contains("No message"))
             })
             .await?;
 
@@ -45,8 +45,8 @@ async fn closing_a_dialog_or_notice_restores_the_focus() -> Outcome {
             page.press_keys(Key::Enter + "").await?;
             page.find("button", "Drop").await?;
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("a closed card", async || {
-                Ok(page.find_all("button", "Drop").await?.is_empty().then_some(()))
+            page.wait_for("a closed card", async || {
+                Ok(page.find_all("button", "Drop").await?.is_empty())
             })
             .await?;
             page.wait_for_focus("button", "Step").await?;
@@ -117,8 +117,7 @@ async fn the_cluster_view_takes_the_focus_when_the_focused_element_disappears() 
 
             // Wait for the inner dialog, because the outer one has a *Close* button too.
             page.find("img", "QR code for this link").await?;
-            page.tab_to("button", "Close").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Close").await?;
             page.wait_until_gone("img", "QR code for this link").await?;
             page.wait_for_focus("button", "Show QR code").await?;
             page.press_keys(Key::Escape + "").await?;
@@ -127,10 +126,10 @@ async fn the_cluster_view_takes_the_focus_when_the_focused_element_disappears() 
             // If the user has cleared the focus, the page doesn't move it anywhere.
             page.run_js("document.activeElement.blur()").await?;
             page.run_js("document.querySelector('.transport').remove()").await?;
-            page.wait_until("no focus", async || {
+            page.wait_for("no focus", async || {
                 let is_on_body =
                     page.run_js("return document.activeElement === document.body").await?;
-                Ok((is_on_body == true).then_some(()))
+                Ok(is_on_body == true)
             })
             .await?;
             Ok(())

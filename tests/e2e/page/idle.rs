@@ -17,7 +17,7 @@ const COUNT_CALLBACKS: &str = "
 
 async fn wait_for_condition(page: &Page, what: &str, condition: &str) -> WebDriverResult<()> {
     let script = format!("return {condition}");
-    page.wait_until(what, async || Ok((page.run_js(&script).await? == true).then_some(()))).await
+    page.wait_for(what, async || Ok(page.run_js(&script).await? == true)).await
 }
 
 async fn wait_for_timers_and_frames(page: &Page) -> WebDriverResult<()> {

@@ -12,9 +12,9 @@ async fn keys_step_play_pause_open_help_and_kill_a_node() -> Outcome {
             // `.` runs one event and stays paused.
             let start_time = page.text_of("timer", "Cluster time").await?;
             page.press_keys(".").await?;
-            page.wait_until("another time after a step", async || {
+            page.wait_for("another time after a step", async || {
                 let now = page.text_of("timer", "Cluster time").await?;
-                Ok((now != start_time).then_some(()))
+                Ok(now != start_time)
             })
             .await?;
             page.find("button", "Play").await?;
@@ -42,8 +42,7 @@ async fn keys_step_play_pause_open_help_and_kill_a_node() -> Outcome {
             assert_eq!(page.text_of("log", "Events, newest first").await?, events);
 
             // Enter kills and restarts a node, and the focus stays on its button.
-            page.tab_to("button", "Kill n1").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Kill n1").await?;
             page.wait_for_text_in("group", "n1", "Down").await?;
             let focused = page.focused_role_and_name().await?;
             assert_eq!(focused, ("button".to_owned(), "Restart n1".to_owned()));
@@ -66,8 +65,7 @@ async fn a_write_a_failover_and_a_rewind_need_no_mouse() -> Outcome {
             page.press_keys("color").await?;
             page.tab_to("textbox", "Value").await?;
             page.press_keys("blue").await?;
-            page.tab_to("button", "Set").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Set").await?;
             page.press_keys(Key::Escape + "").await?;
             page.press_with_control("k").await?;
             page.wait_for_focus("combobox", "Question or command").await?;
@@ -84,8 +82,8 @@ async fn a_write_a_failover_and_a_rewind_need_no_mouse() -> Outcome {
             page.wait_for_focus("group", &format!("n{second_leader}")).await?;
             focus_card(page, first_leader).await?;
             page.press_keys("k").await?;
-            page.wait_until("the restarted node", async || {
-                Ok((!page.card_text(first_leader).await?.contains("Down")).then_some(()))
+            page.wait_for("the restarted node", async || {
+                Ok(!page.card_text(first_leader).await?.contains("Down"))
             })
             .await?;
             page.wait_for_same_digest(&[1, 2, 3, 4, 5]).await?;
@@ -132,15 +130,13 @@ async fn choosing_a_client_breaking_a_disk_and_demoting_need_no_mouse() -> Outco
             // Send a write to the leader as client c2.
             page.press_keys("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
-            page.tab_to("button", "More").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "More").await?;
             page.find("combobox", "Client").await?;
             page.tab_to("combobox", "Client").await?;
             page.press_keys("c2").await?;
             page.tab_to("combobox", "Send to").await?;
             page.press_keys(format!("n{leader}")).await?;
-            page.tab_to("button", "Set").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Set").await?;
             page.press_keys(Key::Escape + "").await?;
 
             // Open one follower in the inspector, and make its disk lie.
@@ -163,8 +159,7 @@ async fn choosing_a_client_breaking_a_disk_and_demoting_need_no_mouse() -> Outco
             // Demote another follower from its menu.
             focus_card(page, voter).await?;
             page.press_keys("m").await?;
-            page.tab_to("button", &format!("Demote n{voter}")).await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", &format!("Demote n{voter}")).await?;
             page.wait_for_focus("button", &format!("Actions for n{voter}")).await?;
 
             // Start playback, so that both requests complete.
@@ -201,10 +196,10 @@ async fn the_palette_finds_completes_and_corrects_commands() -> Outcome {
             page.wait_for_focus("combobox", "Question or command").await?;
             page.press_keys("cut n1 -> n").await?;
             page.press_keys(Key::Down + (Key::Enter + "")).await?;
-            page.wait_until("the completed line", async || {
+            page.wait_for("the completed line", async || {
                 let field = page.find("combobox", "Question or command").await?;
                 let line = field.prop("value").await?.unwrap_or_default();
-                Ok((line.starts_with("cut n1 -> n") && line.ends_with(' ')).then_some(()))
+                Ok(line.starts_with("cut n1 -> n") && line.ends_with(' '))
             })
             .await?;
             let field = page.find("combobox", "Question or command").await?;

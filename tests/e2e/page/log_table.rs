@@ -3,7 +3,6 @@
 use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
 use serde_json::json;
-use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 const START: &str = "?seed=42&mode=watch&speed=1000";
@@ -78,8 +77,7 @@ async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() 
             wait_for_row(page, 1, "term 1 no-op committed").await?;
             page.wait_for_js("no squares on the cards", has_squares, &[json!(0)]).await?;
 
-            page.tab_to("button", "Hide logs").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Hide logs").await?;
             page.wait_for_focus("button", "Show logs").await?;
             page.wait_for_js("a square on each card", has_squares, &[json!(5)]).await?;
 

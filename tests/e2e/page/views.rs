@@ -65,11 +65,11 @@ async fn a_log_entry_gets_its_tooltip_on_hover() -> Outcome {
 
             let area = page.element_bounds(&block).await?;
             page.move_mouse_to((area.x + area.width / 2.0, area.y + area.height / 2.0)).await?;
-            page.wait_until("a title", async || {
+            page.wait_for("a title", async || {
                 let title = block.attr("title").await?.unwrap_or_default();
                 let is_expected = title.starts_with("Entry 2, term 1: ")
                     && title.ends_with("(on disk, not known to be committed)");
-                Ok(is_expected.then_some(()))
+                Ok(is_expected)
             })
             .await
             .map_err(Into::into)
@@ -84,10 +84,10 @@ async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> O
         .open("?seed=42&nodes=51&speed=1000", async |page| {
             // Five simulated seconds are enough for the first entry to reach all 51 nodes.
             page.wait_for_leader_except(&[]).await?;
-            let is_replicated = page.wait_until("an entry in every log", async || {
+            let is_replicated = page.wait_for("an entry in every log", async || {
                 let time = page.text_of("timer", "Cluster time").await?;
                 let seconds = time.split(' ').next().and_then(|time| time.parse::<f64>().ok());
-                Ok(seconds.is_some_and(|seconds| seconds > 5.0).then_some(()))
+                Ok(seconds.is_some_and(|seconds| seconds > 5.0))
             });
             page.fast_forward(is_replicated).await?;
 
@@ -96,9 +96,9 @@ async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> O
             page.press_keys("w").await?;
             page.wait_for_text_in("table", "Logs of all nodes", "n1").await?;
             let count_rows = "return document.querySelectorAll('.matrix tr[data-node]').length";
-            page.wait_until("the rows that are seen", async || {
+            page.wait_for("the rows that are seen", async || {
                 let rows = page.run_js(count_rows).await?.as_u64().unwrap_or_default();
-                Ok((10..30).contains(&rows).then_some(()))
+                Ok((10..30).contains(&rows))
             })
             .await?;
 
@@ -109,9 +109,9 @@ async fn the_logs_view_renders_only_visible_rows_but_arrow_keys_reach_all() -> O
                 page.press_keys(Key::Down + "").await?;
                 let read_focused_node = "return document.activeElement.dataset.node ?? ''";
                 let wanted = node.to_string();
-                page.wait_until(&format!("the log of n{node}"), async || {
+                page.wait_for(&format!("the log of n{node}"), async || {
                     let focused_node = page.run_js(read_focused_node).await?;
-                    Ok((focused_node == wanted).then_some(()))
+                    Ok(focused_node == wanted)
                 })
                 .await?;
             }
@@ -143,8 +143,8 @@ async fn clicking_the_space_time_diagram_jumps_to_that_time() -> Outcome {
                 let at = (area.x + area.width * 0.8, area.y + area.height / 2.0);
                 page.send_mouse_event("mousePressed", at).await?;
                 page.send_mouse_event("mouseReleased", at).await?;
-                page.wait_until("another instant", async || {
-                    Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
+                page.wait_for("another instant", async || {
+                    Ok(page.text_of("timer", "Cluster time").await? != before)
                 })
                 .await?;
 
@@ -190,16 +190,16 @@ async fn selecting_an_interval_in_the_charts_jumps_to_it() -> Outcome {
             // Click where the pointer is, because the chart's center may be past the end of the
             // run.
             page.driver().action_chain().click().perform().await?;
-            page.wait_until("another instant", async || {
-                Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
+            page.wait_for("another instant", async || {
+                Ok(page.text_of("timer", "Cluster time").await? != before)
             })
             .await?;
 
             // Return to the present with `n`, and jump again by keyboard, using the table of
             // intervals.
             page.press_keys("n").await?;
-            page.wait_until("the end", async || {
-                Ok((page.text_of("timer", "Cluster time").await? == before).then_some(()))
+            page.wait_for("the end", async || {
+                Ok(page.text_of("timer", "Cluster time").await? == before)
             })
             .await?;
             page.driver()
@@ -209,8 +209,8 @@ async fn selecting_an_interval_in_the_charts_jumps_to_it() -> Outcome {
             page.wait_for_text_in("table", "The latest intervals", &format!("n{leader}")).await?;
             page.press_keys(Key::Tab + "").await?;
             page.press_keys(Key::Enter + "").await?;
-            page.wait_until("another instant", async || {
-                Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
+            page.wait_for("another instant", async || {
+                Ok(page.text_of("timer", "Cluster time").await? != before)
             })
             .await?;
             Ok(())

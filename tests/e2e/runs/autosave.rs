@@ -338,9 +338,9 @@ async fn unreadable_storage_entries_can_be_deleted() -> Outcome {
             page.find("button", "Open 5 nodes, seed 42").await?;
 
             // The run on screen is also stored, although it has no actions.
-            page.wait_until("two stored runs", async || {
+            page.wait_for("two stored runs", async || {
                 let remaining = run_on_storage(page, "").await?;
-                Ok((remaining.as_array().map(Vec::len) == Some(2)).then_some(()))
+                Ok(remaining.as_array().map(Vec::len) == Some(2))
             })
             .await?;
             Ok(())
@@ -398,8 +398,7 @@ async fn unfreeze_app(page: &Page) -> WebDriverResult<()> {
 /// Waits until the storage holds exactly these runs, ignoring runs without actions.
 async fn wait_for_saved_runs(page: &Page, expected: &[SavedRun]) -> Outcome {
     let what = format!("a storage with exactly {expected:?}");
-    page.wait_until(&what, async || Ok((saved_runs(page).await? == expected).then_some(())))
-        .await?;
+    page.wait_for(&what, async || Ok(saved_runs(page).await? == expected)).await?;
     Ok(())
 }
 

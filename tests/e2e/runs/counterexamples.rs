@@ -51,8 +51,8 @@ async fn a_counterexample_shows_where_its_branches_diverge_and_pauses_at_the_vio
             page.click("button", "Pause").await?;
             page.click("button", "Go there").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.406").await?;
-            page.wait_until("the other stage at that instant", async || {
-                Ok((entry_2_states(page).await? == ["committed", "disk"]).then_some(()))
+            page.wait_for("the other stage at that instant", async || {
+                Ok(entry_2_states(page).await? == ["committed", "disk"])
             })
             .await?;
             page.wait_for_text_in("region", "Where they differ", "Entry 2 is committed").await?;
@@ -65,8 +65,8 @@ async fn a_counterexample_shows_where_its_branches_diverge_and_pauses_at_the_vio
 
             // One step earlier, they agree.
             page.press_keys(",").await?;
-            page.wait_until("both stages a step before", async || {
-                Ok((entry_2_states(page).await? == ["disk", "disk"]).then_some(()))
+            page.wait_for("both stages a step before", async || {
+                Ok(entry_2_states(page).await? == ["disk", "disk"])
             })
             .await?;
 

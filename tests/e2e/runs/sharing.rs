@@ -21,10 +21,7 @@ async fn wait_for_new_link(page: &Page, before: &str) -> WebDriverResult<String>
 }
 
 async fn wait_for_window_title(page: &Page, title: &str) -> WebDriverResult<()> {
-    page.wait_until("the window's title", async || {
-        Ok((page.driver().title().await? == title).then_some(()))
-    })
-    .await
+    page.wait_for("the window's title", async || Ok(page.driver().title().await? == title)).await
 }
 
 #[tokio::test]

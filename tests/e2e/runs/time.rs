@@ -79,10 +79,8 @@ async fn playback_keeps_the_chosen_speed_and_a_paused_app_does_not_redraw() -> O
         .open("?seed=42&speed=1000&paused", async |page| {
             page.click("button", "Next election").await?;
             page.wait_for_leader_except(&[]).await?;
-            page.wait_until("no redraws", async || {
-                Ok((page.run_js(COUNT_REDRAWS).await? == 0).then_some(()))
-            })
-            .await?;
+            page.wait_for("no redraws", async || Ok(page.run_js(COUNT_REDRAWS).await? == 0))
+                .await?;
 
             // Playing redraws the canvas.
             page.click("button", "Play").await?;
@@ -93,20 +91,18 @@ async fn playback_keeps_the_chosen_speed_and_a_paused_app_does_not_redraw() -> O
 
             // `speed=1000` is real time. A stalled browser can only lower the pace, so retry on a
             // low value and fail on a high one.
-            page.wait_until("real time", async || {
+            page.wait_for("real time", async || {
                 let script = format!("return {CLOCK_PAINTED}.then(() => {{ {MEASURE_PACE} }})");
                 let pace = page.run_js(&script).await?.as_f64().unwrap_or_default();
                 assert!(pace < 2.0, "{pace} times as fast as real time");
-                Ok((pace > 1.0 / 6.0).then_some(()))
+                Ok(pace > 1.0 / 6.0)
             })
             .await?;
 
             // Pausing stops both the drawing and the clock.
             page.click("button", "Pause").await?;
-            page.wait_until("no redraws", async || {
-                Ok((page.run_js(COUNT_REDRAWS).await? == 0).then_some(()))
-            })
-            .await?;
+            page.wait_for("no redraws", async || Ok(page.run_js(COUNT_REDRAWS).await? == 0))
+                .await?;
             assert_eq!(page.run_js(MEASURE_PACE).await?, 0, "no time passes");
             Ok(())
         })
@@ -170,10 +166,8 @@ async fn a_slow_device_updates_the_clock_rings_and_slider_only_between_frames() 
 
             // Wait until the clock, the timer rings, and the slider have each been updated.
             let count_updated = "return new Set([...seen.within, ...seen.between]).size";
-            page.wait_until("three details", async || {
-                Ok((page.run_js(count_updated).await? == 3).then_some(()))
-            })
-            .await?;
+            page.wait_for("three details", async || Ok(page.run_js(count_updated).await? == 3))
+                .await?;
 
             // None of those updates happened during a frame.
             assert_eq!(page.run_js("return [...seen.within]").await?, json!([]));

@@ -1,7 +1,6 @@
 //! Traces and logs from real clusters: explaining, exporting, and sharing them.
 
 use driver::{Outcome, Window};
-use thirtyfour::Key;
 
 use super::exports::{CAPTURE_DOWNLOADS, download_file};
 
@@ -18,14 +17,12 @@ async fn a_trace_opens_at_its_first_violation_and_can_be_explained() -> Outcome 
 
             // Election safety is violated later in the trace, but it can be explained from here.
             page.click("button", "Checks").await?;
-            page.tab_to("button", "Why is election-safety violated?").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Why is election-safety violated?").await?;
             page.wait_for_text("n3 becomes leader of term 1 with 2 of 3 votes").await?;
             page.wait_for_text(", or why n2 voted a second time.").await?;
 
             // Jump to one of the causes.
-            page.tab_to("button", "Go to event 2, 0.105s").await?;
-            page.press_keys(Key::Enter + "").await?;
+            page.press_enter_on("button", "Go to event 2, 0.105s").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.105 s").await?;
 
             // A node's values can be explained too.

@@ -134,6 +134,12 @@ impl Page {
         panic!("Tab does not lead to a {role} named {name:?}, only to {visited:?}");
     }
 
+    /// Tabs to this element and presses Enter.
+    pub async fn press_enter_on(&self, role: &str, name: &str) -> WebDriverResult<()> {
+        self.tab_to(role, name).await?;
+        self.press_keys(Key::Enter + "").await
+    }
+
     /// Waits for the element with this role and name, and returns its bounding box.
     pub async fn bounds_of(&self, role: &str, name: &str) -> WebDriverResult<ElementRect> {
         let what = format!("a {role} named {name:?}");

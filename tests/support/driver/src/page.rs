@@ -387,6 +387,15 @@ impl Page {
         self.wait_with_timeout(*WAIT_TIMEOUT, what, check).await
     }
 
+    /// Waits until `holds` returns true.
+    pub async fn wait_for(
+        &self,
+        what: &str,
+        mut holds: impl AsyncFnMut() -> WebDriverResult<bool>,
+    ) -> WebDriverResult<()> {
+        self.wait_until(what, async || Ok(holds().await?.then_some(()))).await
+    }
+
     /// Like [`Page::wait_until`], for work that may outlast the usual timeout.
     pub(crate) async fn wait_with_timeout<T>(
         &self,
