@@ -306,8 +306,7 @@ async fn projector_mode_hides_controls_enlarges_cards_and_has_a_spotlight() -> O
             )
             .await?;
             page.wait_for("no controls", async || {
-                let gone = page.find_all("button", "Split").await?.is_empty();
-                Ok(gone)
+                Ok(page.find_all("button", "Split").await?.is_empty())
             })
             .await?;
             page.wait_until("larger cards, each on the stage", async || {

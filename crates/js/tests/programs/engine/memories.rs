@@ -96,11 +96,9 @@ fn assert_not_plain(value: &str, problem: &str) {
 fn functions_and_symbols_cannot_be_stored() {
     assert_not_plain("() => 1", "`this.log.last` is a function");
     assert_not_plain("Symbol(\"a\")", "`this.log.last` is a symbol");
-    assert_cannot_store(
+    assert_not_plain(
         "new Map([[\"a\", [() => 1]]])",
-        expect![[
-            r#"3:10 `this.log.last.get("a")[0]` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets"#
-        ]],
+        r#"`this.log.last.get("a")[0]` is a function"#,
     );
 }
 

@@ -12,9 +12,27 @@ fn assert_accepted(program: &str) {
 }
 
 #[track_caller]
+fn error_of(program: &str) -> String {
+    describe_failure(&JavaScript.check(&Source::new(program)).expect_err(program))
+}
+
+#[track_caller]
 fn assert_rejected(program: &str, error: Expect) {
-    let failure = JavaScript.check(&Source::new(program)).expect_err(program);
-    error.assert_eq(&describe_failure(&failure));
+    error.assert_eq(&error_of(program));
+}
+
+#[track_caller]
+fn assert_class_rejected(program: &str) {
+    let error = "1:7 the class can only have a constructor, fields, and methods, without \
+                 `extends`, `static`, `#`, or computed names";
+    assert_eq!(error_of(program), error);
+}
+
+#[track_caller]
+fn assert_call_too_early(program: &str, place: &str) {
+    let advice = "move it into `start`, or replace it with its result";
+    let error = format!("{place} this call can't run before the node starts: {advice}");
+    assert_eq!(error_of(program), error);
 }
 
 #[test]
@@ -139,24 +157,9 @@ fn a_class_that_could_keep_state_outside_its_fields_is_rejected() {
             "2:20 don't refer to the class outside its body: Kvorum creates an instance for each node"
         ],
     );
-    assert_rejected(
-        "class Node { static count = 0 }",
-        expect![
-            "1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names"
-        ],
-    );
-    assert_rejected(
-        "class Node { #count = 0 }",
-        expect![
-            "1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names"
-        ],
-    );
-    assert_rejected(
-        "class Node extends Map { }",
-        expect![
-            "1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names"
-        ],
-    );
+    assert_class_rejected("class Node { static count = 0 }");
+    assert_class_rejected("class Node { #count = 0 }");
+    assert_class_rejected("class Node extends Map { }");
     assert_rejected(
         "class Node { constructor() { let count = 0; this.next = () => count++ } }",
         expect![
@@ -204,34 +207,14 @@ fn top_level_variables_are_rejected() {
 
 #[test]
 fn code_that_would_run_before_the_node_starts_is_rejected() {
-    assert_rejected(
-        "const next = (() => { let n = 0; return () => ++n })();\n({})",
-        expect![
-            "1:53 this call can't run before the node starts: move it into `start`, or replace it with its result"
-        ],
-    );
+    assert_call_too_early("const next = (() => { let n = 0; return () => ++n })();\n({})", "1:53");
     assert_rejected(
         "if (true) { }\n({})",
         expect!["only constants and functions are allowed outside the program's object, ({ … })"],
     );
-    assert_rejected(
-        "const random = Math.random();\n({})",
-        expect![
-            "1:27 this call can't run before the node starts: move it into `start`, or replace it with its result"
-        ],
-    );
-    assert_rejected(
-        "const f = () => 1;\n({ a: f() })",
-        expect![
-            "2:8 this call can't run before the node starts: move it into `start`, or replace it with its result"
-        ],
-    );
-    assert_rejected(
-        "const a = [1, 2].map((x) => x);\n({})",
-        expect![
-            "1:21 this call can't run before the node starts: move it into `start`, or replace it with its result"
-        ],
-    );
+    assert_call_too_early("const random = Math.random();\n({})", "1:27");
+    assert_call_too_early("const f = () => 1;\n({ a: f() })", "2:8");
+    assert_call_too_early("const a = [1, 2].map((x) => x);\n({})", "1:21");
 }
 
 #[test]
