@@ -15,8 +15,7 @@ fn open_paused_cluster() -> World {
 }
 
 fn act_and_save(world: &mut World, line: &str) {
-    world.send(Input::Act(action(line)));
-    world.settle();
+    world.send_and_settle(Input::Act(action(line)));
 }
 
 /// Describes a run by its seed and its actions, as in `42: kill n1, kill n2`.
@@ -53,8 +52,7 @@ fn a_run_is_saved_when_a_new_cluster_replaces_it_right_away() {
     let mut world = open_paused_cluster();
 
     world.send(Input::Act(action("kill n2")));
-    world.send(Input::Console("cluster 3 seed 9".into()));
-    world.settle();
+    world.send_and_settle(Input::Console("cluster 3 seed 9".into()));
 
     assert_eq!(world.state.shown().view().nodes.len(), 3);
     assert_eq!(saved_runs(&world), ["42: kill n2"]);
@@ -111,8 +109,7 @@ fn a_run_too_large_to_autosave_opens_with_a_warning() {
     assert!(text.len() > 5_000_000, "{}", text.len());
     let mut world = open_paused_cluster();
 
-    world.send(Input::open(Archive::parse(&text).expect("a valid archive")));
-    world.settle();
+    world.send_and_settle(Input::open(Archive::parse(&text).expect("a valid archive")));
 
     assert_eq!(world.state.shown().view().nodes.len(), 3);
     let notice = world.state.notice().expect("a warning");

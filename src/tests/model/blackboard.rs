@@ -45,14 +45,12 @@ fn paper_mode_stays_on_until_the_user_turns_it_off() {
 
     // It survives starting over and undoing that...
     for event in [Shortcut::StartOver, Shortcut::Undo, Shortcut::StartOver] {
-        world.send(event);
-        world.settle();
+        world.send_and_settle(event);
         assert!(is_unmodified_paper_raft(&world), "{event:?}");
     }
 
     // ...as well as a reload and recording a walkthrough.
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     world.send(GuideRequest::Walkthrough(WalkthroughRequest::RecordNew));
     assert!(is_unmodified_paper_raft(&world));
     world.send(GuideRequest::Leave);
@@ -78,12 +76,10 @@ fn invalid_logs_keep_the_typed_text_and_leave_the_run_unchanged() {
             BoardEvent::LoadIntoCluster,
             BoardEvent::StartWalkthrough(None),
         ] {
-            world.send(event);
-            world.settle();
+            world.send_and_settle(event);
         }
 
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
 
         assert!(world.state.shows_blackboard() && world.state.blackboard.text == text, "{text}");
         assert_eq!(run_state(&world.state), before, "{text}");
@@ -99,8 +95,7 @@ fn logs_from_a_link_load_into_a_cluster_that_survives_a_reload_and_an_undone_sta
     // Act first, so that there's a run to go back to.
     world.send(Input::Act(action("kill n2")));
     world.send(BoardEvent::LoadIntoCluster);
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     assert_eq!(logs(&world), "5 6 7 / 5 8 / 5 8");
     assert!(!world.state.shows_blackboard() && !world.state.playground.is_playing());
@@ -109,8 +104,7 @@ fn logs_from_a_link_load_into_a_cluster_that_survives_a_reload_and_an_undone_sta
     // Starting over discards the loaded logs, and Undo restores them.
     for (event, board) in [(Shortcut::StartOver, None), (Shortcut::Undo, Some("5 6 7 / 5 8 / 5 8"))]
     {
-        world.send(event);
-        world.settle();
+        world.send_and_settle(event);
         assert_eq!(world.state.played_board(), board);
     }
 }
@@ -119,8 +113,7 @@ fn logs_from_a_link_load_into_a_cluster_that_survives_a_reload_and_an_undone_sta
 fn opening_an_example_keeps_the_typed_logs_and_only_an_exercise_hides_the_answers() {
     let mut world = paused("");
     for event in [BoardEvent::Open, BoardEvent::Type("1 2 / 1".into())] {
-        world.send(event);
-        world.settle();
+        world.send_and_settle(event);
     }
     assert_eq!(world.state.blackboard.replaced_text(), None);
 
@@ -143,8 +136,10 @@ fn the_figure_8_walkthrough_reaches_both_endings() {
         (Ending::Committed, "1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"),
     ] {
         // The walkthrough follows n1's entry from term 2, and starts with the figure's logs.
-        world.send(BoardEvent::StartWalkthrough(Some((ending, Square { node: 0, index: 1 }))));
-        world.settle();
+        world.send_and_settle(BoardEvent::StartWalkthrough(Some((
+            ending,
+            Square { node: 0, index: 1 },
+        ))));
         assert_eq!(logs(&world), "1 2 4 / 1 2 / 1 2 / 1 / 1 3");
 
         world.send(GuideRequest::Next);
@@ -201,8 +196,7 @@ fn a_reload_keeps_the_users_own_logs_behind_an_exercise_and_continues_the_series
     }
     let first_exercise = world.state.blackboard.text.clone();
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert_eq!(world.state.blackboard.text, first_exercise);
     assert_eq!(world.state.blackboard.replaced_text(), Some("1 2\n1"));
 

@@ -41,8 +41,7 @@ fn go_to_step(world: &mut World, number: usize) {
 
 fn reload(world: &mut World) {
     world.settle();
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 }
 
 #[test]
@@ -78,8 +77,7 @@ fn a_reload_keeps_the_step_and_the_way_back_through_the_earlier_ones() {
 fn a_step_plays_on_after_a_reload_or_a_visit_to_another_tab() {
     let hide_and_show = |world: &mut World| {
         for visibility in [Visibility::Hidden, Visibility::Visible] {
-            world.send(visibility);
-            world.settle();
+            world.send_and_settle(visibility);
         }
     };
 
@@ -130,8 +128,7 @@ fn going_back_from_a_lesson_resumes_the_demonstration_but_exiting_it_is_final() 
 
     world.send(GuideRequest::Begin("one-copy"));
     world.send(GuideRequest::Leave);
-    world.send(Shortcut::Back);
-    world.settle();
+    world.send_and_settle(Shortcut::Back);
     assert_eq!(place(&world), before);
 
     world.send(GuideRequest::Leave);
@@ -149,8 +146,7 @@ fn a_cluster_that_does_not_suit_a_demonstration_is_set_aside() {
         go_to_step(&mut world, 6);
 
         world.send(GuideRequest::Leave);
-        world.send(Shortcut::Back);
-        world.settle();
+        world.send_and_settle(Shortcut::Back);
         assert_eq!(run_state(&world.state), before, "{fault}");
     }
 }

@@ -23,8 +23,7 @@ fn opening_the_editor_changes_neither_the_cluster_nor_the_open_drawer() {
 
     // The cluster stays the same, even if the app is reloaded with the editor open.
     open_editor(&mut world);
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     world.tick();
     world.settle();
     world.tick();
@@ -55,8 +54,7 @@ fn closing_the_editor_restores_the_cluster_unless_the_program_was_edited() {
         if is_edited {
             world.send(EditorEvent::Edited);
         }
-        world.send(AppearanceMessage::Code);
-        world.settle();
+        world.send_and_settle(AppearanceMessage::Code);
 
         // An edited program keeps running until the user goes back.
         assert_eq!(world.state.can_go_back(), is_edited);
@@ -75,8 +73,7 @@ fn back_leaves_a_program_even_after_a_reload() {
     world.settle_paused();
     world.tick();
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert!(world.state.playground.program().is_some());
 
     // Back leads to the default cluster of five nodes, which accepts a sixth.

@@ -140,8 +140,7 @@ fn dropping_history_keeps_the_data_and_the_dead_node() {
         assert_eq!(set(&mut world, "large", &"x".repeat(60_000)).0, Some(200));
     }
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     let playground = &world.state.playground;
     assert_eq!((playground.saved_run().earlier_runs(), playground.view().summary.running), (2, 2));
@@ -166,13 +165,11 @@ fn discarding_writes_requires_a_confirmation_that_counts_them() {
         set(&mut world, "second", "2");
 
         for event in events {
-            world.send(event);
-            world.settle();
+            world.send_and_settle(event);
         }
         assert_eq!((writes_to_discard(&world), keys_on_server(&world).len()), (Some(writes), 2));
 
-        world.send(Event::Confirmed);
-        world.settle();
+        world.send_and_settle(Event::Confirmed);
         assert_eq!(keys_on_server(&world).len() as u64, 2 - writes);
     }
 }
@@ -185,17 +182,14 @@ fn start_over_can_be_undone_after_a_request_a_hidden_tab_and_a_reload() {
 
     set(&mut world, "later", "1");
     for visibility in [Visibility::Hidden, Visibility::Visible] {
-        world.send(visibility);
-        world.settle();
+        world.send_and_settle(visibility);
     }
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     // Undo restores the old cluster, at the cost of the write to the new one.
     world.send(Shortcut::Undo);
     assert_eq!(writes_to_discard(&world), Some(1));
-    world.send(Event::Confirmed);
-    world.settle();
+    world.send_and_settle(Event::Confirmed);
     assert_eq!(keys_on_server(&world), ["order"]);
 }
 
@@ -216,8 +210,7 @@ fn the_setup_of_a_new_cluster_waits_for_the_confirmation() {
 fn a_new_cluster_waits_until_the_servers_writes_can_be_counted() {
     let mut world = World::with_server("", shop());
 
-    world.send(Event::NewCluster(NEW_CLUSTER, None));
-    world.settle();
+    world.send_and_settle(Event::NewCluster(NEW_CLUSTER, None));
 
     assert_eq!(writes_to_discard(&world), Some(1));
 }
@@ -244,13 +237,11 @@ fn opening_another_run_asks_before_it_discards_a_write() {
     for (index, event) in replacements().into_iter().enumerate() {
         let mut world = open_shop();
 
-        world.send(event);
-        world.settle();
+        world.send_and_settle(event);
         assert_eq!(writes_to_discard(&world), Some(1), "event {index}");
         assert_eq!(keys_on_server(&world), ["order"], "event {index}");
 
-        world.send(Event::Confirmed);
-        world.settle();
+        world.send_and_settle(Event::Confirmed);
         assert!(!keys_on_server(&world).contains(&"order".into()), "event {index}");
     }
 }
@@ -273,8 +264,7 @@ fn a_lesson_in_the_address_asks_before_it_discards_the_servers_writes() {
         assert_eq!((writes_to_discard(&world), keys_on_server(&world).len()), (Some(1), 1));
 
         let cancel = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
-        world.send(if is_confirmed { Event::Confirmed } else { cancel.into() });
-        world.settle();
+        world.send_and_settle(if is_confirmed { Event::Confirmed } else { cancel.into() });
 
         assert_eq!(world.state.activity.is_course(), is_confirmed);
         assert_eq!(keys_on_server(&world).contains(&"order".into()), !is_confirmed);

@@ -43,8 +43,7 @@ fn a_paused_app_with_a_server_keeps_only_its_upkeep() {
 #[test]
 fn a_waiting_lesson_needs_ticks_only_if_it_advances_automatically() {
     let mut world = paused(false);
-    world.send(GuideRequest::Begin("first-election"));
-    world.settle();
+    world.send_and_settle(GuideRequest::Begin("first-election"));
     world.tick();
     assert!(!world.state.needs_ticks() && !wakes(&mut world, TICK));
 

@@ -32,8 +32,7 @@ fn report_class(world: &mut World, question: Option<ClassQuestion>) {
 
 /// Sends `request`, and returns the commands that the class receives as a result.
 fn press(world: &mut World, request: GuideRequest) -> Vec<Command> {
-    world.send(request);
-    world.settle();
+    world.send_and_settle(request);
     std::mem::take(&mut world.server.as_mut().unwrap().class_commands)
 }
 
@@ -122,8 +121,7 @@ fn a_plan_keeps_its_position_until_the_teacher_leaves_it() {
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 1 }));
 
     // After a reload, Back still goes to the last step of the previous part.
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     press(&mut world, GuideRequest::Back);
     assert!(world.state.caption().is_some_and(|at| at.id.as_str() == "one-copy" && at.is_last()));
 
@@ -134,8 +132,7 @@ fn a_plan_keeps_its_position_until_the_teacher_leaves_it() {
 
     // Once the teacher leaves, the plan doesn't return, even after a reload.
     press(&mut world, GuideRequest::Leave);
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     press(&mut world, GuideRequest::Next);
     assert_eq!(current_step(&world), None);
 }
@@ -208,8 +205,7 @@ fn back_returns_to_the_homework_and_then_to_the_last_part() {
     press(&mut world, GuideRequest::BeginPart(last_part));
     press(&mut world, GuideRequest::Next);
     world.send(PanelMessage::CloseDialog(world.state.panels.dialog_generation));
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     press(&mut world, GuideRequest::Back);
     assert_eq!(world.state.panels.dialog, Some(Dialog::PlanHomework(0)));
@@ -247,11 +243,9 @@ fn next_reveals_an_answer_when_only_a_projector_window_is_watching() {
 fn projector_mode_survives_a_reload() {
     let mut world = host();
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
-    world.send(Shortcut::Projector);
-    world.settle();
+    world.send_and_settle(Shortcut::Projector);
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     assert!(world.state.appearance.screen.projector);
 }

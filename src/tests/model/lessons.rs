@@ -20,8 +20,7 @@ fn a_reload_reopens_the_lesson_in_the_url_only_until_it_is_left() {
     world.send(Input::Act(action("kill n2")));
     let before = run_state(&world.state);
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert_eq!((run_state(&world.state), world.state.activity.is_course()), (before, false));
 }
 
@@ -34,8 +33,7 @@ fn the_url_follows_the_lesson_and_a_reload_stays_in_it() {
     world.send(GuideRequest::BeginAtStep("log-repair", 5));
     assert_eq!(world.startup.query, "?speed=50&lesson=log-repair&step=5");
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     let caption = world.state.caption().expect("a lesson");
     assert_eq!((caption.id.as_str(), caption.number), ("log-repair", 5));
 
@@ -76,11 +74,9 @@ fn lesson_links_from_version_0_5_open_at_questions_about_the_same_subjects() {
 #[test]
 fn a_counterexample_ends_the_tour() {
     let mut world = paused_after(&["kill n2"], false);
-    world.send(GuideRequest::Tour);
-    world.settle();
+    world.send_and_settle(GuideRequest::Tour);
 
-    world.send(Shortcut::Counterexample(0));
-    world.settle();
+    world.send_and_settle(Shortcut::Counterexample(0));
 
     assert!(matches!(world.state.activity, Activity::Free { .. }) && world.state.can_go_back());
 }
@@ -118,8 +114,7 @@ fn a_challenge_that_was_left_does_not_restart_after_a_reload() {
     world.settle_paused();
     let before = run_state(&world.state);
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     world.tick();
 
     assert!(!is_in_challenge(&world));

@@ -33,8 +33,7 @@ fn a_second_tab_can_take_over_the_servers_run_and_saves_its_own() {
 
     // The second tab acts on its own cluster before it takes over.
     second.send(Input::Act(action("kill n3")));
-    second.send(Shortcut::TakeOver);
-    second.settle();
+    second.send_and_settle(Shortcut::TakeOver);
 
     assert_eq!((run_state(&second.state), second.state.notice()), (live, None));
     assert!(second.database.values().any(|run| run.text.contains("kill n3")));

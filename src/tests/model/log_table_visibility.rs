@@ -11,8 +11,7 @@ fn hiding_the_table_and_showing_it_again_both_survive_a_reload() {
         world.send(AppearanceMessage::LogTable);
         assert_eq!(world.state.appearance.hides_log_table, is_hidden);
 
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
         assert_eq!(world.state.appearance.hides_log_table, is_hidden, "after a reload");
     }
 }

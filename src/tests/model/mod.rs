@@ -287,8 +287,7 @@ impl RandomSession {
             (run_state(state), panels, state.can_go_back())
         };
         let before = shown(&world.state);
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
         if !self.is_in_lesson {
             assert!(!world.state.activity.is_course());
             assert_eq!(shown(&world.state), before, "after a reload");

@@ -29,13 +29,11 @@ fn solve(world: &mut World) {
 #[test]
 fn practice_pauses_the_cluster_until_it_is_exited_even_across_a_reload() {
     let mut world = World::loaded("");
-    world.send(Shortcut::Practice(Some(Kinds::MIXED)));
-    world.settle();
+    world.send_and_settle(Shortcut::Practice(Some(Kinds::MIXED)));
     assert!(!world.state.playground.is_playing());
 
     let before = round(&world).session;
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert_eq!((world.state.practice.view, round(&world).session), (PracticeView::Round, before));
 
     world.send(PracticeEvent::Exit);
@@ -61,8 +59,7 @@ fn acting_on_the_cluster_closes_practice_but_keeps_the_round() {
 #[test]
 fn watching_any_kind_of_problem_returns_to_the_users_run() {
     let mut world = World::loaded("?nodes=2&paused");
-    world.send(Input::Act(action("kill n2")));
-    world.settle();
+    world.send_and_settle(Input::Act(action("kill n2")));
     let own_run = run_state(&world.state);
 
     for kind in Kind::ALL {
@@ -83,8 +80,7 @@ fn watching_any_kind_of_problem_returns_to_the_users_run() {
         assert!(!world.state.can_deliver_watched_message() && world.state.notice().is_none());
 
         // Continuing returns to the feedback and restores the user's run.
-        world.send(PracticeEvent::Continue);
-        world.settle();
+        world.send_and_settle(PracticeEvent::Continue);
         assert!(world.state.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
         assert_eq!(run_state(&world.state), own_run, "{kind:?}");
     }
@@ -149,8 +145,7 @@ fn a_review_survives_a_reload_and_neither_reveals_nor_records_answers() {
 
     let mut world = World::loaded("");
     world.send(PracticeEvent::OpenReview { review: review.into(), position: 0 });
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     // Try to change the saved answer, and to open the unanswered third problem.
     world.send(PracticeEvent::Edit(second.initial_response()));
@@ -184,8 +179,7 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
     other_tab.send(StudentEvent::StorageChanged);
     assert_eq!((attempted(&world), attempted(&other_tab)), (0, 0));
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert_eq!(world.state.practice.view, PracticeView::Menu);
     assert!(world.state.practice.round.is_none());
     assert_eq!(attempted(&world), 0);

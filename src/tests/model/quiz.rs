@@ -9,8 +9,7 @@ use crate::model::keys::Shortcut;
 const LESSON: &str = "one-copy";
 
 fn press(world: &mut World, request: GuideRequest) {
-    world.send(request);
-    world.settle();
+    world.send_and_settle(request);
 }
 
 /// Gives the same answer to every question until the summary appears.
@@ -40,8 +39,7 @@ fn a_retry_continues_after_a_reload() {
     assert!(first.missed() > 0 && first.skipped == 0);
 
     press(&mut world, GuideRequest::RetryQuestions);
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     // The retry is still at the first of the missed questions.
     let caption = world.state.caption().unwrap();
@@ -94,8 +92,7 @@ fn the_default_raft_returns_after_a_lesson() {
         finish(&mut world, None);
         assert!(world.state.playground.is_paper());
 
-        world.send(exit);
-        world.settle();
+        world.send_and_settle(exit);
         assert!(!world.state.playground.is_paper());
         assert_eq!(world.state.playground.default_rules(), []);
     }

@@ -51,8 +51,7 @@ fn a_program_has_a_card_in_either_kind_of_store_but_not_in_a_lesson() {
         let mut world = open_with_ada(server);
         assert_eq!(cards(&world.state), ["Ada"]);
 
-        world.send(GuideRequest::Begin("one-copy"));
-        world.settle();
+        world.send_and_settle(GuideRequest::Begin("one-copy"));
 
         assert!(cards(&world.state).is_empty());
     }

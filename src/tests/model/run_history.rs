@@ -22,8 +22,7 @@ fn start_over_can_be_undone_after_a_double_click() {
         assert!(!world.state.has_actions() && world.state.playground.is_playing());
         assert!(world.state.can_go_back());
 
-        world.send(shortcut);
-        world.settle();
+        world.send_and_settle(shortcut);
         assert_eq!(run_state(&world.state), before);
         assert!(!world.state.can_go_back());
 
@@ -40,12 +39,10 @@ fn start_over_can_be_undone_after_reloads() {
 
         world.send(Shortcut::StartOver);
         world.reload();
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
         assert!(!world.state.has_actions());
 
-        world.send(Shortcut::Undo);
-        world.settle();
+        world.send_and_settle(Shortcut::Undo);
         assert_eq!(run_state(&world.state), before);
 
         // The run was saved only once.
@@ -78,8 +75,7 @@ fn back_returns_to_the_users_cluster_after_several_counterexamples_and_lessons()
     world.send(Shortcut::Counterexample(1));
 
     assert!(world.state.can_go_back());
-    world.send(Shortcut::Back);
-    world.settle();
+    world.send_and_settle(Shortcut::Back);
     assert_eq!(run_state(&world.state), before);
 }
 
@@ -94,8 +90,7 @@ fn actions_queued_while_the_run_is_loading_survive_reloads() {
         world.reload();
         world.step(Part::Database);
         world.send(Input::Console("kill n1\nkill n2".into()));
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
 
         let actions = world.state.playground.recording().actions.iter();
         let actions: Vec<_> = actions.map(|timed| timed.action.to_string()).collect();
@@ -121,8 +116,7 @@ fn start_over_does_not_wait_for_the_run_to_load_and_can_be_undone() {
         world.settle();
         assert_eq!(world.state.playground.recording().actions, []);
 
-        world.send(Shortcut::Undo);
-        world.settle();
+        world.send_and_settle(Shortcut::Undo);
         assert_eq!(run_state(&world.state), before);
     }
 }
@@ -132,8 +126,7 @@ fn a_named_run_of_a_lesson_keeps_the_users_actions_when_a_reload_replays_the_les
     let mut world = World::open("?lesson=first-election", false, 1);
     world.settle_paused();
     world.send(Input::Act(action("network latency 123ms")));
-    world.send(StorageEvent::Rename("A slow network".into()));
-    world.settle();
+    world.send_and_settle(StorageEvent::Rename("A slow network".into()));
 
     world.reload();
     world.settle_paused();
@@ -161,8 +154,7 @@ fn the_way_back_survives_switching_a_rule_on_and_replaying_the_failure() {
     world.send(Shortcut::CompareRule(Rule::ElectionRestriction));
     assert_eq!(world.state.main_view.view_mode, ViewMode::SplitView);
 
-    world.send(Shortcut::Back);
-    world.settle();
+    world.send_and_settle(Shortcut::Back);
     assert_eq!(run_state(&world.state), before);
 }
 
@@ -186,8 +178,7 @@ fn a_comparison_survives_a_reload() {
     world.send(Shortcut::Counterexample(0));
     world.settle_paused();
 
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
 
     assert_eq!(world.state.main_view.view_mode, ViewMode::SplitView);
     assert_eq!(world.state.playground.view().comparison.map(|it| it.with), Some(1));

@@ -20,17 +20,14 @@ fn start_over_and_its_undo_both_require_confirmation_even_after_a_reload() {
     for (key, before, after) in
         [(Shortcut::StartOver, ORDER_PAID_DUMP, ""), (Shortcut::Undo, "", ORDER_PAID_DUMP)]
     {
-        world.send(key);
-        world.settle();
+        world.send_and_settle(key);
         assert!(world.state.pending_confirmation().is_some());
         assert_eq!(server(&mut world).ask("dump"), before);
 
-        world.send(Event::Confirmed);
-        world.settle();
+        world.send_and_settle(Event::Confirmed);
         assert_eq!(server(&mut world).ask("dump"), after);
 
-        world.reload();
-        world.settle();
+        world.reload_and_settle();
         assert!(!world.state.can_go_back(), "Back never replaces the store");
     }
 }
@@ -38,19 +35,15 @@ fn start_over_and_its_undo_both_require_confirmation_even_after_a_reload() {
 #[test]
 fn undo_still_restores_the_store_after_an_action_on_the_new_one() {
     let mut world = open_shop();
-    world.send(Shortcut::StartOver);
-    world.settle();
-    world.send(Event::Confirmed);
-    world.settle();
+    world.send_and_settle(Shortcut::StartOver);
+    world.send_and_settle(Event::Confirmed);
 
     send_and_confirm(&mut world, Input::Act(action("kill n1")));
     run_frames(&mut world, 10);
     assert_eq!(server(&mut world).playground.recording().actions.len(), 1);
 
-    world.send(Shortcut::Undo);
-    world.settle();
-    world.send(Event::Confirmed);
-    world.settle();
+    world.send_and_settle(Shortcut::Undo);
+    world.send_and_settle(Event::Confirmed);
     assert_eq!(server(&mut world).ask("dump"), ORDER_PAID_DUMP);
 }
 

@@ -49,8 +49,7 @@ fn challenge(tab: &World) -> Option<&ChallengeView> {
 }
 
 fn open_challenge(tab: &mut World) {
-    tab.send(GuideRequest::Begin(CHALLENGE));
-    tab.settle();
+    tab.send_and_settle(GuideRequest::Begin(CHALLENGE));
 }
 
 /// Lets the cluster run for long enough to elect another leader.
@@ -63,8 +62,7 @@ fn play(tab: &mut World) {
 
 /// Solves the open challenge from its start with the script line `winning_move`.
 fn solve(tab: &mut World, winning_move: &str) {
-    tab.send(GuideRequest::BeginAgain);
-    tab.settle();
+    tab.send_and_settle(GuideRequest::BeginAgain);
     tab.send(Input::Act(action(winning_move)));
     play(tab);
     assert!(challenge(tab).is_some_and(|view| view.solved.is_some()), "it isn't solved");
@@ -77,8 +75,7 @@ fn show_solution(tab: &mut World) {
 
 /// Reloads, and gives the app time to grade the run that it restored.
 fn reload(tab: &mut World) {
-    tab.reload();
-    tab.settle();
+    tab.reload_and_settle();
     (0..5).for_each(|_| tab.tick());
 }
 
@@ -131,8 +128,7 @@ pub(super) fn sign_in(tab: &mut World, mut request: SignIn, spellings: &[&str]) 
 fn assert_shows_no_work(tab: &mut World) {
     for shortcut in [Shortcut::Undo, Shortcut::Back] {
         assert!(!tab.state.has_actions(), "{}", tab.state.playground.archive());
-        tab.send(shortcut);
-        tab.settle();
+        tab.send_and_settle(shortcut);
     }
     assert!(!tab.state.has_actions(), "{}", tab.state.playground.archive());
 }
@@ -152,8 +148,7 @@ fn the_next_student_can_go_back_only_to_a_run_that_was_not_made_for_a_task() {
 
     sign_in(&mut tab, SignIn::change_student("Ben"), &[]);
     assert!(!tab.state.has_actions());
-    tab.send(Shortcut::Back);
-    tab.settle();
+    tab.send_and_settle(Shortcut::Back);
 
     assert_eq!(tab.state.playground.recording().actions[0].action, action("kill n4"));
 }
@@ -162,8 +157,7 @@ fn the_next_student_can_go_back_only_to_a_run_that_was_not_made_for_a_task() {
 fn deleting_a_students_work_deletes_the_runs_of_their_tasks_and_no_others() {
     let mut tab = tab_after_solving_and_leaving();
 
-    tab.send(StudentEvent::DeleteWork);
-    tab.settle();
+    tab.send_and_settle(StudentEvent::DeleteWork);
     reload(&mut tab);
 
     let is_saved = |action: &str| tab.database.values().any(|run| run.text.contains(action));

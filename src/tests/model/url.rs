@@ -97,8 +97,7 @@ fn a_link_to_a_run_replaces_the_lesson_that_the_tab_was_in() {
 
     for has_server in [false, true] {
         let mut world = World::open("", has_server, 1);
-        world.send(GuideRequest::Begin("first-election"));
-        world.settle();
+        world.send_and_settle(GuideRequest::Begin("first-election"));
 
         world.startup.link = Some(link.clone());
         world.go("");
@@ -112,10 +111,8 @@ fn a_link_to_a_run_replaces_the_lesson_that_the_tab_was_in() {
         }
 
         // A lesson that's started afterward still survives a reload.
-        world.send(GuideRequest::Begin("first-election"));
-        world.settle();
-        world.reload();
-        world.settle();
+        world.send_and_settle(GuideRequest::Begin("first-election"));
+        world.reload_and_settle();
         assert!(world.state.activity.is_course(), "server: {has_server}");
     }
 }
@@ -123,8 +120,7 @@ fn a_link_to_a_run_replaces_the_lesson_that_the_tab_was_in() {
 #[test]
 fn a_link_to_a_walkthrough_does_not_resume_the_lesson_that_the_tab_was_in() {
     let mut world = World::open("?seed=1", false, 1);
-    world.send(GuideRequest::Begin("first-election"));
-    world.settle();
+    world.send_and_settle(GuideRequest::Begin("first-election"));
 
     world.startup.has_walkthrough = true;
     world.go("?seed=1");
@@ -146,7 +142,6 @@ fn the_url_names_the_open_exercise_and_a_reload_keeps_the_run() {
     assert_eq!(world.startup.query, "?nodes=3");
 
     let before = run_state(&world.state);
-    world.reload();
-    world.settle();
+    world.reload_and_settle();
     assert_eq!(run_state(&world.state), before);
 }

@@ -295,9 +295,18 @@ impl World {
         self.send(Event::Upkeep(self.now_ms));
     }
 
-    pub(super) fn settle_paused(&mut self) {
-        self.send(Input::Pause);
+    pub(super) fn send_and_settle(&mut self, event: impl Into<Event>) {
+        self.send(event);
         self.settle();
+    }
+
+    pub(super) fn reload_and_settle(&mut self) {
+        self.reload();
+        self.settle();
+    }
+
+    pub(super) fn settle_paused(&mut self) {
+        self.send_and_settle(Input::Pause);
     }
 
     /// Runs all pending tasks until the app has loaded its run and saved it.
