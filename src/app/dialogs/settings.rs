@@ -32,14 +32,13 @@ pub(crate) fn SettingsDialog(props: &Props) -> Html {
     let status = use_state(String::new);
 
     // Every change reports a status message, which is empty if there's nothing to say.
-    let report = {
-        let status = status.setter();
-        let on_change = props.on_change.clone();
-        Callback::from(move |message: String| {
+    let report = callback(
+        (status.setter(), props.on_change.clone()),
+        |(status, on_change), message: String| {
             status.set(message);
             on_change.emit(());
-        })
-    };
+        },
+    );
 
     html! {
         <Dialog

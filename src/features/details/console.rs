@@ -8,9 +8,7 @@ use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use kvorum_render::format::sentences::abridged;
 use wasm_bindgen::JsCast;
 use web_sys::{ClipboardEvent, Element, InputEvent, KeyboardEvent, SubmitEvent};
-use yew::{
-    Callback, Html, UseStateHandle, component, html, use_effect_with, use_node_ref, use_state,
-};
+use yew::{Html, UseStateHandle, component, html, use_effect_with, use_node_ref, use_state};
 
 use crate::features::details::LogProps;
 use crate::ui::session::Session;
@@ -75,29 +73,22 @@ fn input_form(session: &Session, line: &UseStateHandle<InputLine>) -> Html {
         let text = field_value(event);
         line.set(InputLine { text, history_offset: 0, hints: Vec::new(), ..(**line).clone() });
     });
-    let onsubmit = {
-        let line = line.clone();
-        let session = session.clone();
-        Callback::from(move |event: SubmitEvent| {
+    let onsubmit =
+        callback((session.clone(), line.clone()), |(session, line), event: SubmitEvent| {
             event.prevent_default();
-            submit(&session, &line);
-        })
-    };
-    let onkeydown = {
-        let line = line.clone();
-        let session = session.clone();
-        Callback::from(move |event: KeyboardEvent| on_keydown(&session, &line, &event))
-    };
-    let onpaste = {
-        let line = line.clone();
-        let session = session.clone();
-        Callback::from(move |event: yew::Event| {
+            submit(session, line);
+        });
+    let onkeydown =
+        callback((session.clone(), line.clone()), |(session, line), event: KeyboardEvent| {
+            on_keydown(session, line, &event);
+        });
+    let onpaste =
+        callback((session.clone(), line.clone()), |(session, line), event: yew::Event| {
             if let Some(script) = pasted_script(&event) {
                 event.prevent_default();
-                run_commands(&session, &line, &script, line.text.clone());
+                run_commands(session, line, &script, line.text.clone());
             }
-        })
-    };
+        });
 
     html! {
         <form class="console-form" {onsubmit}>
