@@ -21,6 +21,7 @@ use self::squares::{Marks, editable_squares, read_only_squares};
 use crate::features::shared::link::{Audience, Link};
 use crate::model::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::{field_value, set_false, toggle};
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -112,9 +113,7 @@ fn title_row(on_link: Callback<MouseEvent>, session: &Session) -> Html {
             >
                 { "Link to this board…" }
             </button>
-            <button type="button" class="button compact text" onclick={on_close}>
-                { "Cluster logs" }
-            </button>
+            { plain_button("button compact text", "Cluster logs", on_close) }
         </div>
     }
 }

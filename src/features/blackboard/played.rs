@@ -11,6 +11,7 @@ use super::squares::size_style;
 use crate::cluster::log_table::LogsView;
 use crate::model::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 
 /// Puts the full logs beside the cluster view, because a card has room for only the end of its log.
 pub(crate) fn logs_beside_cluster(
@@ -49,15 +50,10 @@ pub(crate) fn logs_alone(board_text: &str, nodes: &[Rc<NodeView>], session: &Ses
 }
 
 fn back_button(session: &Session) -> Html {
+    let on_back = session.on_click(BoardEvent::Open);
     html! {
         if session.state().offers_blackboard() {
-            <button
-                type="button"
-                class="button compact"
-                onclick={session.on_click(BoardEvent::Open)}
-            >
-                { "Back to the blackboard" }
-            </button>
+            { plain_button("button compact", "Back to the blackboard", on_back) }
         }
     }
 }

@@ -20,6 +20,7 @@ use crate::features::code::wrong_step::{Annotation, WrongStepCache};
 use crate::features::programs::module_runs;
 use crate::model::notice::Notice;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::events::selected_index;
 
 const SAVE_TOOLTIP: &str = "Save the compiled program as a file that runs on any Kvorum page";
@@ -215,9 +216,7 @@ impl ModulePanel {
                 >
                     { "Don't save" }
                 </button>
-                <button type="button" class="button compact primary end" onclick={on_save}>
-                    { "Save anyway" }
-                </button>
+                { plain_button("button compact primary end", "Save anyway", on_save) }
             </div>
         }
     }

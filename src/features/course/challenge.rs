@@ -254,6 +254,7 @@ fn allowed_actions(challenge: &Challenge) -> Option<Html> {
 
 /// Asks whether to give up and watch the solution.
 fn solution_confirmation(session: &Session, set_confirming: &Callback<bool>) -> Html {
+    let on_show_solution = session.on_click(GuideRequest::ShowSolution);
     html! {
         <div key="confirmation" class="guide-buttons" role="group" aria-label="Show the solution?">
             <p>{ "Start over and play the solution?" }</p>
@@ -265,13 +266,7 @@ fn solution_confirmation(session: &Session, set_confirming: &Callback<bool>) -> 
             >
                 { "No, keep trying" }
             </button>
-            <button
-                type="button"
-                class="button primary end"
-                onclick={session.on_click(GuideRequest::ShowSolution)}
-            >
-                { "Show it" }
-            </button>
+            { plain_button("button primary end", "Show it", on_show_solution) }
         </div>
     }
 }

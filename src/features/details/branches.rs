@@ -11,6 +11,7 @@ use yew::{Callback, Html, MouseEvent, Properties, UseStateHandle, component, htm
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::difference_table::difference_table;
 use crate::ui::widgets::events::{field_value, set_state};
 use crate::ui::widgets::text::marked_text::{formatted_text, problem_alert};
@@ -314,6 +315,7 @@ fn first_difference(
         }
         Some(found @ BranchDivergence::At { ours: our_step, theirs: their_step }) => {
             let just_before = found.at().unwrap_or_default() - Duration::from_micros(1);
+            let on_seek = apply.reform(move |_| Input::Seek(just_before));
             html! {
                 <>
                     <p>{ "The first step that differs:" }</p>
@@ -321,13 +323,7 @@ fn first_difference(
                         { step_row(ours, our_step.as_ref()) }
                         { step_row(theirs, their_step.as_ref()) }
                     </dl>
-                    <button
-                        type="button"
-                        class="button compact"
-                        onclick={apply.reform(move |_| Input::Seek(just_before))}
-                    >
-                        { "Go to just before it" }
-                    </button>
+                    { plain_button("button compact", "Go to just before it", on_seek) }
                 </>
             }
         }

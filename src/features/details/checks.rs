@@ -27,6 +27,7 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
 use crate::ui::widgets::text::marked_text::formatted_text;
@@ -310,11 +311,7 @@ fn fact_box(props: &Props, fact: &ContraryFact) -> Html {
 /// A button that goes to `event` and highlights the node where it happened.
 fn go_to_button(props: &Props, event: &CauseView) -> Html {
     let onclick = go_to_cause(&props.session, &props.pointer, event);
-    html! {
-        <button type="button" class="button compact" {onclick}>
-            { format!("Go to {}", event.at) }
-        </button>
-    }
+    plain_button("button compact", &format!("Go to {}", event.at), onclick)
 }
 
 /// The buttons for investigating a violated property.
@@ -329,6 +326,7 @@ fn violation_buttons(
     let can_find_turning_point =
         props.session.observed().is_none() && !props.session.playground().has_programs();
     let on_find_turning_point = props.session.on_click(Input::Bisect(property));
+    let on_show_clients = props.session.on_click(Shortcut::View(ViewMode::Clients));
 
     html! {
         <div class="row verdict-asks">
@@ -352,13 +350,7 @@ fn violation_buttons(
                 </button>
             }
             if property == LINEARIZABILITY {
-                <button
-                    type="button"
-                    class="button compact"
-                    onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}
-                >
-                    { "Show client operations" }
-                </button>
+                { plain_button("button compact", "Show client operations", on_show_clients) }
             }
         </div>
     }
@@ -369,11 +361,7 @@ fn turning_point_box(props: &Props, turning_point: Option<&TurningPoint>) -> Htm
     let destination = turning_point.and_then(|point| Some((point.spot?, point.at?)));
     let button = destination.map_or_else(Html::default, |(spot, at)| {
         let onclick = props.session.on_click(Input::Return(spot));
-        html! {
-            <button type="button" class="button compact" {onclick}>
-                { format!("Go to {at}") }
-            </button>
-        }
+        plain_button("button compact", &format!("Go to {at}"), onclick)
     });
 
     html! {

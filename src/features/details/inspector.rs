@@ -20,6 +20,7 @@ use crate::model::layout::panels::PanelMessage;
 use crate::ui::canvas::palette::hue;
 use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::text::glossary_term::name_with_glossary_link;
 use crate::ui::widgets::text::marked_text::formatted_text;
@@ -45,6 +46,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
         return html! { <p class="empty-state">{ "There are no nodes to inspect." }</p> };
     };
     let session = &props.session;
+    let on_show_data = session.on_click(MainViewMessage::View(ViewMode::Data));
 
     html! {
         <div class="inspector stack">
@@ -57,15 +59,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
             { node.process.as_deref().map(process::problem_list) }
             { node_fields(session, node) }
             if node.has(Part::Store) {
-                <p>
-                    <button
-                        type="button"
-                        class="button compact"
-                        onclick={session.on_click(MainViewMessage::View(ViewMode::Data))}
-                    >
-                        { "Show the data" }
-                    </button>
-                </p>
+                <p>{ plain_button("button compact", "Show the data", on_show_data) }</p>
             }
             { node.process.as_deref().and_then(process::output_table) }
             { node.program.as_ref().map(|program| program::tables(session, node, program)) }

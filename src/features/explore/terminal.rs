@@ -4,6 +4,7 @@ use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::features::shared::link::{copy_to_clipboard, select_all_on_focus};
 use crate::model::explore::TERMINAL_COMMANDS;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::status_line;
 use crate::ui::widgets::events::callback;
 
@@ -19,6 +20,7 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
     let command = |(title, description, line)| {
         html! { <TerminalCommand key={title} {title} {description} {line} /> }
     };
+    let on_open_editor = props.on_code.reform(|_| ());
 
     html! {
         <ul role="list" class="lined-list terminal-commands">
@@ -32,13 +34,7 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
                     </p>
                 </div>
                 <div class="row">
-                    <button
-                        type="button"
-                        class="button primary"
-                        onclick={props.on_code.reform(|_| ())}
-                    >
-                        { "Open the editor" }
-                    </button>
+                    { plain_button("button primary", "Open the editor", on_open_editor) }
                 </div>
             </li>
         </ul>

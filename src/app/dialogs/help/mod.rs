@@ -12,6 +12,7 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::screen;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
 use crate::ui::widgets::dialog_tabs::DialogTabs;
 use crate::ui::widgets::events::set_state;
@@ -80,10 +81,8 @@ pub(crate) fn HelpDialog(props: &Props) -> Html {
                 { contents }
             </DialogTabs>
             <div class="dialog-foot">
-                <button type="button" class="button" onclick={on_settings}>
-                    { "Settings…" }
-                </button>
-                <button type="button" class="button" onclick={on_tour}>{ "Take the tour" }</button>
+                { plain_button("button", "Settings…", on_settings) }
+                { plain_button("button", "Take the tour", on_tour) }
             </div>
         </Dialog>
     }

@@ -12,6 +12,7 @@ use yew::{Html, html};
 use crate::features::code::report::Report;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
+use crate::ui::widgets::button::plain_button;
 
 const MAX_ACTIONS: usize = 30;
 const MAX_DIFFERENCES_PER_NODE: usize = 4;
@@ -59,9 +60,7 @@ impl Report<'_> {
                 <p>{ format!("Your last edit changes the following at {at}:") }</p>
                 <ul role="list">{ for change.nodes.iter().map(changed_node) }</ul>
                 <div class="row">
-                    <button type="button" class="button compact" onclick={on_compare}>
-                        { "Compare both versions" }
-                    </button>
+                    { plain_button("button compact", "Compare both versions", on_compare) }
                 </div>
             </>
         }

@@ -7,6 +7,7 @@ use yew::{Callback, Html, html};
 use crate::features::course::buttons::{button, on_click};
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::ui::widgets::bar::{GuideParts, guide_panel};
+use crate::ui::widgets::button::plain_button;
 
 /// Renders the panel for a recording. It handles no keys, so that a stray key press can't end the
 /// recording.
@@ -23,9 +24,7 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_request: &Callback<Guid
         buttons: html! {
             <div class="guide-buttons">
                 { button("button", "Cancel", cancel_title, on_cancel) }
-                <button type="button" class="button primary end" onclick={on_finish}>
-                    { "Done: write captions" }
-                </button>
+                { plain_button("button primary end", "Done: write captions", on_finish) }
             </div>
         },
         ..GuideParts::default()

@@ -10,6 +10,7 @@ use crate::features::runs::embed::frame::{APP_FILE, SCRIPT_FILE};
 use crate::features::runs::rows::saved_as_status;
 use crate::features::shared::hand_out::{PACKING, PACKING_FAILED, address_field, pack};
 use crate::model::link_scope::LinkScope;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::events::callback;
 
@@ -67,13 +68,9 @@ pub(super) fn files(needs_script: bool, status: &UseStateSetter<String>) -> Html
     html! {
         <div class="group">
             <div class="row">
-                <button type="button" class="button" onclick={on_app}>
-                    { format!("Save {APP_FILE}") }
-                </button>
+                { plain_button("button", &format!("Save {APP_FILE}"), on_app) }
                 if needs_script {
-                    <button type="button" class="button" onclick={on_script}>
-                        { format!("Save {SCRIPT_FILE}") }
-                    </button>
+                    { plain_button("button", &format!("Save {SCRIPT_FILE}"), on_script) }
                 }
             </div>
             <small>{ advice }</small>

@@ -11,6 +11,7 @@ use yew::{Html, Properties, UseStateHandle, component, html, use_state_eq};
 use crate::browser::download::download;
 use crate::browser::{focus, random};
 use crate::features::course::homework::form::{dialog_section, file_name};
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -79,9 +80,7 @@ pub(crate) fn existing_sets_section(parts: &UseStateHandle<Vec<Part>>) -> Option
         <>
             <div class="item-row">
                 <div>{ for sets.iter().map(|set| html! { <p>{ set.title() }</p> }) }</div>
-                <button type="button" class="button compact" onclick={on_remove}>
-                    { "Remove this set" }
-                </button>
+                { plain_button("button compact", "Remove this set", on_remove) }
             </div>
             <small>
                 { "This set stays the same, so the submissions that students have already made \
@@ -209,9 +208,7 @@ fn NewSetButton(NewSetProps { form }: &NewSetProps) -> Html {
                    week's homework, start a new set, so that earlier answers don't count toward it." }
             </small>
             <div class="row">
-                <button type="button" class="button compact" {onclick}>
-                    { "Start a new set" }
-                </button>
+                { plain_button("button compact", "Start a new set", onclick) }
                 <small role="status">{ status }</small>
             </div>
         </>

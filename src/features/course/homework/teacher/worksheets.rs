@@ -11,6 +11,7 @@ use crate::features::course::homework::form::{MAX_FILE_BYTES, file_name, select_
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::program_loader::await_engine;
 use crate::ui::session::{Session, SessionProps};
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_state};
 use crate::ui::widgets::fields::text_file_button;
@@ -69,12 +70,8 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
             </small>
             { status_line(&status) }
             <div class="dialog-foot">
-                <button type="button" class="button" onclick={on_save(Reader::Teacher)}>
-                    { "Save with answer key" }
-                </button>
-                <button type="button" class="button primary" onclick={on_save(Reader::Student)}>
-                    { "Save worksheet" }
-                </button>
+                { plain_button("button", "Save with answer key", on_save(Reader::Teacher)) }
+                { plain_button("button primary", "Save worksheet", on_save(Reader::Student)) }
             </div>
         </Dialog>
     }

@@ -9,6 +9,7 @@ use yew::{Html, html};
 use crate::features::course::homework::form::{select_field, text_field};
 use crate::features::course::homework::teacher::challenge_builder::{Form, FormUpdater, edit};
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 
@@ -89,9 +90,7 @@ pub(super) fn condition_field(session: &Session, form: &Form, updater: &FormUpda
                 />
             </label>
             <datalist id="claim-words">{ options }</datalist>
-            <button type="button" class="button" onclick={on_add.reform(|_| ())}>
-                { "Add to the goal" }
-            </button>
+            { plain_button("button", "Add to the goal", on_add.reform(|_| ())) }
         </div>
     }
 }

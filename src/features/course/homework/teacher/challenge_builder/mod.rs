@@ -30,6 +30,7 @@ use crate::features::course::storage::{DRAFT, StoredDraft};
 use crate::features::shared::link::{Audience, Link};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
+use crate::ui::widgets::button::plain_button;
 use crate::ui::widgets::dialog::{Dialog, PersistentDialogProps, close_callback, close_then_send};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::fields::text_area;
@@ -263,9 +264,7 @@ fn start_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html 
 
     let contents = html! {
         <div class="row">
-            <button type="button" class="button" {onclick}>
-                { "Use this moment as the start" }
-            </button>
+            { plain_button("button", "Use this moment as the start", onclick) }
             <span role="status">{ summary }</span>
         </div>
     };
@@ -295,9 +294,7 @@ fn goal_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
     let contents = html! {
         <>
             <div class="row">
-                <button type="button" class="button" {onclick}>
-                    { "Use this moment as the goal" }
-                </button>
+                { plain_button("button", "Use this moment as the goal", onclick) }
                 <small>
                     { "Kvorum suggests goals based on the current state and records your actions \
                        since the start as the solution." }
@@ -448,10 +445,8 @@ fn finished_challenge(session: &Session, challenge: &Rc<Challenge>) -> Html {
                 { format!("The challenge works, and your solution takes {actions}.") }
             </p>
             <div class="row">
-                <button type="button" class="button" onclick={on_save}>
-                    { "Save the challenge as a file" }
-                </button>
-                <button type="button" class="button" onclick={on_try}>{ "Try it" }</button>
+                { plain_button("button", "Save the challenge as a file", on_save) }
+                { plain_button("button", "Try it", on_try) }
             </div>
             <Link
                 id="challenge-link"
