@@ -4,7 +4,6 @@
 //! else. This module performs the opening step, and `director/suggestions/guidance.rs` suggests the
 //! rest. The `course` crate leads through the demonstrations with clients.
 
-use std::fmt;
 use std::rc::Rc;
 
 use kvorum_raft::{Node, NodeId, majority};
@@ -19,33 +18,24 @@ use crate::history::branch::Destination;
 use crate::{Input, Playground, Problem};
 
 /// The reason why a demonstration didn't start.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartError {
     /// The cluster has changed since the demonstration was offered.
+    #[error("the cluster has changed, so that demonstration can't start right now")]
     Unavailable,
     /// The write that was meant to be lost wouldn't even reach the leader's disk.
+    #[error(
+        "the leader wouldn't store the write in time; restore its disk and the network, and then \
+         try again"
+    )]
     WriteNotStored,
+    #[error("{0}")]
     Rejected(Problem),
 }
 
 impl From<Problem> for StartError {
     fn from(problem: Problem) -> Self {
         Self::Rejected(problem)
-    }
-}
-
-impl fmt::Display for StartError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unavailable => {
-                f.write_str("the cluster has changed, so that demonstration can't start right now")
-            }
-            Self::WriteNotStored => f.write_str(
-                "the leader wouldn't store the write in time; restore its disk and the network, \
-                 and then try again",
-            ),
-            Self::Rejected(problem) => problem.fmt(f),
-        }
     }
 }
 

@@ -3,8 +3,6 @@
 //! [`Input`] lists the commands, and `InputClass` groups them into categories. When the playground
 //! rejects an input, it returns a [`Problem`] that explains why.
 
-use std::fmt;
-
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::store::ClientId;
@@ -195,132 +193,106 @@ pub enum MirrorUpdate {
 }
 
 /// The reason why an input was rejected. `Display` formats it as a message for the user.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Problem {
     /// The cluster rejected the action.
+    #[error("{0}")]
     Refused(ActionError),
     /// The line can't be parsed.
+    #[error("{0}")]
     Mistake(Mistake),
     /// An `expect` command in the console failed.
+    #[error("not as expected: {0}")]
     Unmet(String),
     /// An alias such as `leader` doesn't match any node right now.
+    #[error("{0}")]
     NoSuchNode(AliasError),
     /// A script's wait timed out.
+    #[error("{0}")]
     WaitTimedOut(WaitTimeout),
     /// A script's `curl` request is malformed. Contains the body of the HTTP response.
+    #[error("{0}")]
     BadRequest(String),
     /// A problem in a script, along with its 1-based line number.
+    #[error("line {0}: {1}")]
     InScript(usize, Box<Self>),
     /// Another script is still running.
+    #[error("a script is still running; stop it or wait for it to finish")]
     ScriptRuns,
     /// The `cluster` command on this line isn't the first command in its script.
+    #[error("line {0}: `cluster` is only allowed as the first command in a script")]
     LateCluster(usize),
     /// The time given in an `at` line has already passed.
+    #[error("this run is already past that time")]
     IsOver,
     /// The line has an event count, which is only allowed in recordings.
+    #[error(
+        "lines with an event count only work in a recording; open the recording as a file instead"
+    )]
     Recorded,
     /// There is no action to undo.
+    #[error("there's nothing to undo")]
     NothingToUndo,
     /// There is no such branch.
+    #[error("that branch doesn't exist")]
     NoBranch,
     /// The new branch name is empty.
+    #[error("a branch name can't be empty")]
     NoName,
     /// There is no such landmark before this instant.
+    #[error("there was no {0} before this point")]
     NoneBefore(Landmark),
     /// The landmark wasn't found, but it may be among the old timeline markers that were discarded.
+    #[error(
+        "no {0} was found because a long branch keeps only its most recent markers, but you can \
+         still jump to any earlier time"
+    )]
     NotKept(Landmark),
     /// No such landmark occurred within the time that was searched.
+    #[error("there was no {0} in the next minute of simulated time")]
     NoneAfter(Landmark),
     /// A seek or a rerun is in progress.
+    #[error(
+        "Kvorum is still jumping to another point in the run; stop it or wait for it to finish"
+    )]
     Seeking,
     /// Another run is being opened.
+    #[error("a run is still loading; stop it or wait for it to finish")]
     Opening,
     /// The run being opened has no branches.
+    #[error("it doesn't contain a run that Kvorum can open")]
     NothingToOpen,
     /// The run uses a custom program, but no engine is installed to run it.
+    #[error(
+        "this run uses a custom program, but no program engine is installed; open it in the app, \
+         or run `kvorum replay LINK_OR_FILE` in a terminal"
+    )]
     NeedsEngine,
     /// The engine rejected the program.
+    #[error("{0}")]
     Program(Failure),
     /// The playground is read-only because it's mirroring another one.
+    #[error(
+        "you're watching a cluster that runs in another window; make your own copy to change it"
+    )]
     IsMirror,
     /// An external request arrived while the playground was showing the past.
+    #[error(
+        "external requests can't run while the app is showing the past; jump to the end of the \
+         timeline and try again"
+    )]
     ShowsPast,
     /// An external request arrived while playback was paused.
+    #[error("the cluster is paused; click Play in the app and try again")]
     StandsStill,
     /// The action is not allowed in this run.
+    #[error("{0}")]
     NotPermitted(Permission),
     /// The run has reached a limit beyond which it couldn't be saved or shared.
+    #[error("{0}")]
     Full(Limit),
 }
-
-impl fmt::Display for Problem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused(error) => error.fmt(f),
-            Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Unmet(details) => write!(f, "not as expected: {details}"),
-            Self::NoSuchNode(error) => error.fmt(f),
-            Self::WaitTimedOut(timeout) => timeout.fmt(f),
-            Self::BadRequest(body) => body.fmt(f),
-            Self::InScript(line, problem) => write!(f, "line {line}: {problem}"),
-            Self::ScriptRuns => {
-                write!(f, "a script is still running; stop it or wait for it to finish")
-            }
-            Self::LateCluster(line) => {
-                write!(f, "line {line}: `cluster` is only allowed as the first command in a script")
-            }
-            Self::IsOver => write!(f, "this run is already past that time"),
-            Self::Recorded => write!(
-                f,
-                "lines with an event count only work in a recording; open the recording as a file \
-                 instead"
-            ),
-            Self::NothingToUndo => write!(f, "there's nothing to undo"),
-            Self::NoBranch => write!(f, "that branch doesn't exist"),
-            Self::NoName => write!(f, "a branch name can't be empty"),
-            Self::NoneBefore(landmark) => write!(f, "there was no {landmark} before this point"),
-            Self::NotKept(landmark) => write!(
-                f,
-                "no {landmark} was found because a long branch keeps only its most recent \
-                 markers, but you can still jump to any earlier time"
-            ),
-            Self::NoneAfter(landmark) => {
-                write!(f, "there was no {landmark} in the next minute of simulated time")
-            }
-            Self::Seeking => write!(
-                f,
-                "Kvorum is still jumping to another point in the run; stop it or wait for it \
-                 to finish"
-            ),
-            Self::Opening => write!(f, "a run is still loading; stop it or wait for it to finish"),
-            Self::IsMirror => write!(
-                f,
-                "you're watching a cluster that runs in another window; make your own copy to \
-                 change it"
-            ),
-            Self::ShowsPast => write!(
-                f,
-                "external requests can't run while the app is showing the past; jump to the end of \
-                 the timeline and try again"
-            ),
-            Self::StandsStill => {
-                write!(f, "the cluster is paused; click Play in the app and try again")
-            }
-            Self::NotPermitted(permission) => permission.fmt(f),
-            Self::Full(limit) => limit.fmt(f),
-            Self::NothingToOpen => write!(f, "it doesn't contain a run that Kvorum can open"),
-            Self::NeedsEngine => write!(
-                f,
-                "this run uses a custom program, but no program engine is installed; open it \
-                 in the app, or run `kvorum replay LINK_OR_FILE` in a terminal"
-            ),
-            Self::Program(failure) => failure.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for Problem {}
 
 impl From<Limit> for Problem {
     fn from(limit: Limit) -> Self {

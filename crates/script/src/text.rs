@@ -6,7 +6,6 @@
 //! lines are damaged.
 
 use std::borrow::Cow;
-use std::fmt;
 
 use encoding_rs::UTF_8;
 
@@ -14,7 +13,8 @@ use encoding_rs::UTF_8;
 const MAX_LISTED_LINES: usize = 5;
 
 /// The lines of a file that aren't text.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}; save the file as UTF-8", self.cause())]
 pub struct InvalidText {
     /// The numbers of the first few of those lines, starting at 1.
     first_lines: Vec<usize>,
@@ -105,14 +105,6 @@ impl InvalidText {
         format!("{}, so some characters were lost; to keep them, save it as UTF-8", self.cause())
     }
 }
-
-impl fmt::Display for InvalidText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}; save the file as UTF-8", self.cause())
-    }
-}
-
-impl std::error::Error for InvalidText {}
 
 #[cfg(test)]
 mod tests {

@@ -25,37 +25,22 @@ pub struct ClientRequest {
 }
 
 /// Why a line isn't a valid request from a participant.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClientRequestError {
+    #[error("this request is longer than {} bytes", LIMITS.participant_message_bytes)]
     TooLong,
+    #[error("a request must fit on one line")]
     SeveralLines,
     /// The line has a syntax error.
+    #[error("{0}")]
     Mistake(Mistake),
     /// The line isn't a request about a key.
+    #[error("participants can only read, write, and watch keys")]
     Other,
     /// The line chooses its own client, as in `as c7 get city`.
+    #[error("participants can't choose the client of their requests")]
     NamesClient,
 }
-
-impl fmt::Display for ClientRequestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLong => {
-                write!(f, "this request is longer than {} bytes", LIMITS.participant_message_bytes)
-            }
-            Self::SeveralLines => write!(f, "a request must fit on one line"),
-            Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Other => {
-                write!(f, "participants can only read, write, and watch keys")
-            }
-            Self::NamesClient => {
-                write!(f, "participants can't choose the client of their requests")
-            }
-        }
-    }
-}
-
-impl std::error::Error for ClientRequestError {}
 
 impl ClientRequest {
     /// Creates a request for `operation`. Returns `None` for a membership change, since that isn't

@@ -1,8 +1,6 @@
 //! Defines which commands each kind of real system supports, and explains why it can't run the
 //! others. The same tables decide which of the app's controls are disabled.
 
-use std::fmt;
-
 use kvorum_playground::Permission;
 use kvorum_script::{Command, Condition, Expect, Wait};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
@@ -10,20 +8,13 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use super::format::System;
 
 /// Why something can't be done with a real cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct UnsupportedCommand(&'static str);
 
 impl UnsupportedCommand {
     pub const NEEDS_REVISIONS: Self = Self(NO_REVISIONS);
 }
-
-impl fmt::Display for UnsupportedCommand {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0)
-    }
-}
-
-impl std::error::Error for UnsupportedCommand {}
 
 /// A table of unsupported actions. Each row has the first words of their script lines, separated by
 /// spaces, and the reason that they're unsupported.

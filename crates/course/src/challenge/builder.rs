@@ -4,7 +4,6 @@
 //! cluster become the setup script. Before the challenge can be handed out, its file has to pass
 //! the same parser and the same [`check_challenge`] as the built-in challenges.
 
-use std::fmt;
 use std::rc::Rc;
 
 use kvorum_determinism::digest::Digest;
@@ -84,35 +83,25 @@ pub enum Commands {
 }
 
 /// Why a draft can't be handed out yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DraftError {
     /// The named part is missing.
+    #[error("the challenge has no {0}")]
     Lacks(&'static str),
     /// A line of the generated file can't be parsed. The fields are the line and the reason.
+    #[error("`{0}` can't be read: {1}")]
     Line(String, String),
+    #[error("{0}")]
     Unplayable(CourseError),
     /// The generated setup doesn't reproduce the state that the teacher chose.
+    #[error(
+        "a script can't repeat an action that came between two events in the same microsecond, so \
+         choose an earlier start"
+    )]
     OtherStart,
+    #[error("{0}")]
     Unsound(SoundnessError),
 }
-
-impl fmt::Display for DraftError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Lacks(what) => write!(f, "the challenge has no {what}"),
-            Self::Line(line, why) => write!(f, "`{line}` can't be read: {why}"),
-            Self::Unplayable(why) => why.fmt(f),
-            Self::OtherStart => write!(
-                f,
-                "a script can't repeat an action that came between two events in the same \
-                 microsecond, so choose an earlier start"
-            ),
-            Self::Unsound(why) => why.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for DraftError {}
 
 impl DraftStart {
     /// Uses the playground's current instant as the starting point.

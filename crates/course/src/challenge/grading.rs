@@ -4,7 +4,6 @@
 //! recording is replayed and the goals are checked after every event, so a submission can't claim a
 //! result that its run doesn't reach. The app uses the same [`Grader`] for a live run.
 
-use std::fmt;
 use std::mem::take;
 use std::rc::Rc;
 
@@ -70,40 +69,23 @@ pub struct SolutionPoint {
 }
 
 /// Why a run can't be graded.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GradingError {
     /// The challenge's setup fails.
+    #[error("{0}")]
     Unplayable(CourseError),
     /// The run doesn't start with the challenge's setup.
+    #[error("the run does not start where the challenge starts")]
     OtherStart,
     /// The replay misses the run's end, because the run was modified or is from another version.
+    #[error("the run was modified or comes from an incompatible version of Kvorum")]
     Diverged,
     /// The run contains this action, which the challenge doesn't allow.
+    #[error("`{0}` is not allowed in this challenge")]
     NotPermitted(String),
+    #[error("the run is too long to grade: the limit is {} events", grouped(MAX_EVENTS))]
     TooLong,
 }
-
-impl fmt::Display for GradingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unplayable(why) => why.fmt(f),
-            Self::OtherStart => write!(f, "the run does not start where the challenge starts"),
-            Self::Diverged => {
-                write!(f, "the run was modified or comes from an incompatible version of Kvorum")
-            }
-            Self::NotPermitted(line) => write!(f, "`{line}` is not allowed in this challenge"),
-            Self::TooLong => {
-                write!(
-                    f,
-                    "the run is too long to grade: the limit is {} events",
-                    grouped(MAX_EVENTS)
-                )
-            }
-        }
-    }
-}
-
-impl std::error::Error for GradingError {}
 
 impl Grader {
     /// Creates a grader by replaying the challenge's setup up to `start`.

@@ -1,7 +1,6 @@
 //! Checks that a challenge is worth handing out. A sound challenge isn't already solved at the
 //! start, can't be solved just by waiting, and is solved by its own solution.
 
-use std::fmt;
 use std::rc::Rc;
 
 use kvorum_determinism::text::counts::counted;
@@ -21,40 +20,27 @@ const MAX_IDLE_EVENTS: u64 = 300_000;
 const EVENTS_PER_BATCH: u32 = 1_000;
 
 /// Why a challenge is not sound.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SoundnessError {
     /// The setup or the solution fails to run.
+    #[error("{0}")]
     Unplayable(CourseError),
+    #[error("the goal is already met at the start")]
     SolvedAtStart,
+    #[error("the goal is met by doing nothing for a minute")]
     SolvedByWaiting,
+    #[error("it has no solution")]
     NoSolution,
     /// The solution misses the goals with these descriptions.
+    #[error("the solution misses these goals: {}", .0.join("; "))]
     Unsolved(Vec<String>),
     /// The solution takes this many actions and this much cluster time, which exceeds the limits.
+    #[error(
+        "the solution needs {actions} and {1}, which exceeds the limits",
+        actions = counted(*.0 as u64, "action", "actions")
+    )]
     OverLimits(usize, Duration),
 }
-
-impl fmt::Display for SoundnessError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unplayable(why) => why.fmt(f),
-            Self::SolvedAtStart => write!(f, "the goal is already met at the start"),
-            Self::SolvedByWaiting => {
-                write!(f, "the goal is met by doing nothing for a minute")
-            }
-            Self::NoSolution => write!(f, "it has no solution"),
-            Self::Unsolved(goals) => {
-                write!(f, "the solution misses these goals: {}", goals.join("; "))
-            }
-            Self::OverLimits(actions, time) => {
-                let actions = counted(*actions as u64, "action", "actions");
-                write!(f, "the solution needs {actions} and {time}, which exceeds the limits")
-            }
-        }
-    }
-}
-
-impl std::error::Error for SoundnessError {}
 
 /// Checks that a challenge is sound, and returns the point where its own solution meets the goals.
 pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<SolutionPoint, SoundnessError> {

@@ -1,7 +1,5 @@
 //! A submission after it has been graded.
 
-use std::fmt;
-
 use kvorum_course::{AssignedSet, BadHomework, Score};
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::Bookmark;
@@ -96,20 +94,29 @@ impl Failure {
 }
 
 /// Explains why a submission has no grade.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ungraded {
     /// The student's row in a table contains no link.
+    #[error("{}", NoAnswer::Missing)]
     Blank,
     /// The student handed in other tasks, but not this one.
+    #[error("it was not handed in")]
     NotHandedIn,
     /// The student's row contains the URL of an uploaded file.
+    #[error("this is a link to an uploaded file; download the file and grade that instead")]
     Upload,
+    #[error("{0}")]
     Unreadable(String),
     /// The submission contains its own challenge, which a student could have made easier.
+    #[error(
+        "this challenge came with the submission, so it counts only if it's in your assignment"
+    )]
     NotSupplied,
     /// The run or program is readable but can't count, for example because it wasn't assigned.
+    #[error("{0}")]
     Rejected(String),
     /// The practice set can't be scored, so the teacher should look at it.
+    #[error("{0}")]
     Flagged(String),
 }
 
@@ -118,25 +125,6 @@ impl From<BadHomework> for Ungraded {
         match error {
             BadHomework::Damaged => Self::Unreadable(error.to_string()),
             _ => Self::Rejected(error.to_string()),
-        }
-    }
-}
-
-impl fmt::Display for Ungraded {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Blank => NoAnswer::Missing.fmt(f),
-            Self::NotHandedIn => f.write_str("it was not handed in"),
-            Self::Upload => f.write_str(
-                "this is a link to an uploaded file; download the file and grade that instead",
-            ),
-            Self::NotSupplied => f.write_str(
-                "this challenge came with the submission, so it counts only if it's in your \
-                 assignment",
-            ),
-            Self::Unreadable(reason) | Self::Rejected(reason) | Self::Flagged(reason) => {
-                f.write_str(reason)
-            }
         }
     }
 }

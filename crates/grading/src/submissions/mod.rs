@@ -106,41 +106,28 @@ impl Submission {
 }
 
 /// Explains why a submission contains nothing that can be graded.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoAnswer {
     /// The file is empty, or contains only whitespace.
+    #[error("this file is empty")]
     Empty,
     /// A table's row has no link.
+    #[error("nothing was handed in")]
     Missing,
     /// The link opens a run rather than a submission.
+    #[error("this link opens a run, not a submission; use “Hand in…” to create one")]
     Run,
     /// The link is the teacher's assignment.
+    #[error("this is an assignment, not a submission; use “Hand in…” to create one")]
     Assignment,
     /// The file is a student's record. It has some links, but grading them would miss other work.
+    #[error("this is a progress file, not a submission; use “Hand in…” to create one")]
     Progress,
     /// The student sent only a picture or another binary file.
+    #[error("this file isn't text, so ask for the link")]
     NoText,
+    #[error("{0}")]
     Bad(BadHomework),
-}
-
-impl std::fmt::Display for NoAnswer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Empty => write!(f, "this file is empty"),
-            Self::Missing => write!(f, "nothing was handed in"),
-            Self::Run => {
-                write!(f, "this link opens a run, not a submission; use “Hand in…” to create one")
-            }
-            Self::Assignment => {
-                write!(f, "this is an assignment, not a submission; use “Hand in…” to create one")
-            }
-            Self::Progress => {
-                write!(f, "this is a progress file, not a submission; use “Hand in…” to create one")
-            }
-            Self::NoText => write!(f, "this file isn't text, so ask for the link"),
-            Self::Bad(error) => error.fmt(f),
-        }
-    }
 }
 
 #[derive(Clone, Copy)]

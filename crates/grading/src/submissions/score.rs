@@ -101,16 +101,9 @@ impl FromStr for Points {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Enter a number from 0 to {} with at most two decimal places.", Points::MAX)]
 pub struct InvalidPoints;
-
-impl fmt::Display for InvalidPoints {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Enter a number from 0 to {} with at most two decimal places.", Points::MAX)
-    }
-}
-
-impl std::error::Error for InvalidPoints {}
 
 /// The points that each task is worth. A task is worth one point unless the teacher changes that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

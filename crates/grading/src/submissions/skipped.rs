@@ -1,7 +1,6 @@
 //! Decides which files to skip, and gives a row to each student who sent nothing else.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use kvorum_course::{ANSWER_MARK, BadHomework, MAX_SUBMISSION_BYTES};
 use kvorum_determinism::text::counts::grouped;
@@ -12,21 +11,37 @@ use crate::submissions::archive::MAX_FILES;
 use crate::submissions::spreadsheet::xlsx::MAX_CELLS;
 use crate::submissions::{MAX_ARCHIVE_DEPTH, NoAnswer, Submission, Submissions};
 
+const MAX_MIB: u64 = MAX_SUBMISSION_BYTES >> 20;
+
 /// Why a file or a row wasn't graded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum SkipReason {
+    #[error("it isn't a text file; ask for the link or a file that contains it")]
     NotText,
+    #[error("it's a system file")]
     SystemFile,
+    #[error("it's a summary row")]
     SummaryRow,
+    #[error("it belongs to Canvas's test student")]
     TestStudent,
     /// The file is an assignment, which counts only if the teacher chooses it.
+    #[error("it's an assignment, not a submission")]
     Assignment,
+    #[error("it is too large to grade; the limit is {MAX_MIB} MiB")]
     TooLarge,
+    #[error("this archive is too large; the limit is {MAX_MIB} MiB when unpacked")]
     TooLargeUnpacked,
+    #[error("this archive has too many files; the limit is {}", grouped(MAX_FILES as u64))]
     TooManyFiles,
+    #[error(
+        "this spreadsheet is too large; the limit is {} cells in a sheet",
+        grouped(MAX_CELLS as u64)
+    )]
     TooManyCells,
+    #[error("the archives are nested too deeply; the limit is {MAX_ARCHIVE_DEPTH} levels")]
     NestedTooDeeply,
     /// The file is damaged or can't be used for another reason, which the text gives.
+    #[error("{0}")]
     Unusable(&'static str),
 }
 
@@ -41,40 +56,6 @@ impl SkipReason {
                 | Self::TestStudent
                 | Self::Assignment
         )
-    }
-}
-
-impl fmt::Display for SkipReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const MAX_MIB: u64 = MAX_SUBMISSION_BYTES >> 20;
-        match self {
-            Self::NotText => {
-                f.write_str("it isn't a text file; ask for the link or a file that contains it")
-            }
-            Self::SystemFile => f.write_str("it's a system file"),
-            Self::SummaryRow => f.write_str("it's a summary row"),
-            Self::TestStudent => f.write_str("it belongs to Canvas's test student"),
-            Self::Assignment => f.write_str("it's an assignment, not a submission"),
-            Self::TooLarge => write!(f, "it is too large to grade; the limit is {MAX_MIB} MiB"),
-            Self::TooLargeUnpacked => {
-                write!(f, "this archive is too large; the limit is {MAX_MIB} MiB when unpacked")
-            }
-            Self::TooManyFiles => write!(
-                f,
-                "this archive has too many files; the limit is {}",
-                grouped(MAX_FILES as u64)
-            ),
-            Self::TooManyCells => write!(
-                f,
-                "this spreadsheet is too large; the limit is {} cells in a sheet",
-                grouped(MAX_CELLS as u64)
-            ),
-            Self::NestedTooDeeply => write!(
-                f,
-                "the archives are nested too deeply; the limit is {MAX_ARCHIVE_DEPTH} levels"
-            ),
-            Self::Unusable(reason) => f.write_str(reason),
-        }
     }
 }
 

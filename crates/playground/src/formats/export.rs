@@ -4,7 +4,6 @@
 //! spreadsheet program, Jepsen, or ShiViz yet.
 
 use std::borrow::Cow;
-use std::fmt;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -93,21 +92,13 @@ impl Format {
 }
 
 /// The error for an export that would exceed the size limit. It holds the limit, in bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "this file would be larger than {} MiB; go back to an earlier time and export the run up to \
+     that point",
+    .0 / (1024 * 1024)
+)]
 pub struct TooLong(pub usize);
-
-impl fmt::Display for TooLong {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "this file would be larger than {} MiB; go back to an earlier time and export the run \
-             up to that point",
-            self.0 / (1024 * 1024)
-        )
-    }
-}
-
-impl std::error::Error for TooLong {}
 
 /// One event or action of a run, with the data that exports need.
 #[derive(Debug)]

@@ -5,7 +5,6 @@
 //! time is relative to the one before it. Links are untrusted input, so if one is truncated,
 //! altered, too long, or from another version, we reject it and say why.
 
-use std::fmt;
 use std::iter::Peekable;
 
 use kvorum_determinism::digest::Digest;
@@ -73,62 +72,38 @@ pub const RUN_MARK: &str = "run=";
 const VERSION: &str = "1";
 
 /// Why a text can't be opened as a link.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BadLink {
     /// The text doesn't contain a link.
+    #[error("this isn't a link to a run")]
     NoLink,
     /// The link uses this format version, which isn't supported.
+    #[error("this link uses format version {0}, but only version {VERSION} is supported")]
     Version(String),
     /// The link or its unpacked text exceeds the size limit.
+    #[error(
+        "this link is too long to open: the limit is {} characters, or {} bytes unpacked",
+        grouped(LIMITS.link as u64),
+        grouped(LIMITS.branch_bytes as u64)
+    )]
     TooLong,
     /// Part of the link is missing or has been changed.
+    #[error("this link is damaged; part of it is missing or has been changed")]
     Damaged,
     /// The link needs a newer simulation version than this build has.
+    #[error("{0}")]
     Newer(UnknownSimulationVersion),
     /// This line of the unpacked text, counting from 1, is invalid.
+    #[error("this link is damaged; line {0} isn't a valid action")]
     Line(usize),
     /// The run exceeds the limit on actions, events, or simulated time.
+    #[error("this link's run is too large to open: the limit is {}", .0.amount())]
     TooLarge(Limit),
     /// The cluster has this many nodes, which is none or more than [`MAX_NODES`].
+    #[error("this link has {0} nodes, but a cluster can have 1 to {MAX_NODES}")]
     NodeCount(u32),
 }
-
-impl fmt::Display for BadLink {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoLink => write!(f, "this isn't a link to a run"),
-            Self::Version(version) => {
-                write!(
-                    f,
-                    "this link uses format version {version}, but only version {VERSION} is \
-                     supported"
-                )
-            }
-            Self::TooLong => write!(
-                f,
-                "this link is too long to open: the limit is {} characters, or {} bytes unpacked",
-                grouped(LIMITS.link as u64),
-                grouped(LIMITS.branch_bytes as u64)
-            ),
-            Self::Damaged => {
-                write!(f, "this link is damaged; part of it is missing or has been changed")
-            }
-            Self::Newer(unknown) => unknown.fmt(f),
-            Self::Line(line) => {
-                write!(f, "this link is damaged; line {line} isn't a valid action")
-            }
-            Self::TooLarge(limit) => {
-                write!(f, "this link's run is too large to open: the limit is {}", limit.amount())
-            }
-            Self::NodeCount(nodes) => {
-                write!(f, "this link has {nodes} nodes, but a cluster can have 1 to {MAX_NODES}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for BadLink {}
 
 impl Bookmark {
     /// Bookmarks the current instant of a script's run, including its simulation version and

@@ -63,14 +63,9 @@ pub(crate) fn check_has_field(cluster: &Cluster, field: StateField) -> CheckResu
 }
 
 /// A failed expectation, with a description of the actual state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct UnmetExpectation(pub String);
-
-impl fmt::Display for UnmetExpectation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
 
 pub(crate) type CheckResult = Result<(), UnmetExpectation>;
 

@@ -79,54 +79,34 @@ pub struct Recording {
 pub const VERSION: &str = "# Kvorum recording, version 1";
 
 /// Why a recording can't be opened.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordingError {
     /// The text doesn't start with a recording's header.
+    #[error("this isn't a recording because it doesn't start with `{VERSION}`")]
     NoRecording,
     /// The header names an unsupported format version.
+    #[error("this recording uses an unsupported format version (`{0}`)")]
     Version(String),
     /// The recording needs a simulation version that this build of Kvorum doesn't have.
+    #[error("{0}")]
     Newer(UnknownSimulationVersion),
     /// A line can't be parsed.
+    #[error("{0}")]
     Mistake(Mistake),
     /// The line with this number is out of order or isn't allowed in a recording.
+    #[error(
+        "line {0}: a recording must have one `cluster` line, followed only by `at` lines in \
+         chronological order"
+    )]
     Line(usize),
     /// The recording exceeds one of the [`LIMITS`].
+    #[error("this recording is too large to open: the limit is {}", .0.amount())]
     TooLarge(Limit),
     /// A part is missing or was changed.
+    #[error("this recording is damaged; part of it is missing or has been changed")]
     Damaged,
 }
-
-impl fmt::Display for RecordingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoRecording => {
-                write!(f, "this isn't a recording because it doesn't start with `{VERSION}`")
-            }
-            Self::Version(version) => {
-                write!(f, "this recording uses an unsupported format version (`{version}`)")
-            }
-            Self::Newer(unknown) => unknown.fmt(f),
-            Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Line(line) => {
-                write!(
-                    f,
-                    "line {line}: a recording must have one `cluster` line, followed only by `at` \
-                     lines in chronological order"
-                )
-            }
-            Self::TooLarge(limit) => {
-                write!(f, "this recording is too large to open: the limit is {}", limit.amount())
-            }
-            Self::Damaged => {
-                write!(f, "this recording is damaged; part of it is missing or has been changed")
-            }
-        }
-    }
-}
-
-impl std::error::Error for RecordingError {}
 
 impl From<Mistake> for RecordingError {
     fn from(mistake: Mistake) -> Self {

@@ -1,7 +1,5 @@
 //! Executes scripts at full speed, and collects a transcript of the events.
 
-use std::fmt;
-
 use kvorum_api::ApiResponse;
 use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::Time;
@@ -28,45 +26,35 @@ use crate::syntax::{Command, Condition, Expect, Wait};
 const MAX_SENTENCE_CHARS: usize = 200;
 
 /// Why a script stopped.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Failure {
     /// A line has a syntax error.
+    #[error("{0}")]
     Mistake(Mistake),
     /// The cluster rejected an action.
+    #[error("line {line}: {error}")]
     Rejected { line: usize, error: ActionError },
     /// An expectation wasn't met.
+    #[error("line {line}: not as expected: {unmet}")]
     Unmet { line: usize, unmet: UnmetExpectation },
     /// A wait timed out.
+    #[error("line {line}: {timeout}")]
     WaitTimedOut { line: usize, timeout: WaitTimeout },
     /// `leader` or `all` matches no node.
+    #[error("line {line}: {error}")]
     NoSuchNode { line: usize, error: AliasError },
     /// The run never reaches the time and event count on an `at` line, so the line must have been
     /// recorded in a different run.
+    #[error(
+        "line {line}: this line was recorded in a different run, and the current run never reaches \
+         that moment"
+    )]
     Diverged { line: usize },
     /// A `curl` request is invalid.
+    #[error("line {line}: {body}")]
     BadRequest { line: usize, body: String },
 }
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Rejected { line, error } => write!(f, "line {line}: {error}"),
-            Self::Unmet { line, unmet } => write!(f, "line {line}: not as expected: {unmet}"),
-            Self::WaitTimedOut { line, timeout } => write!(f, "line {line}: {timeout}"),
-            Self::NoSuchNode { line, error } => write!(f, "line {line}: {error}"),
-            Self::Diverged { line } => write!(
-                f,
-                "line {line}: this line was recorded in a different run, and the current run never \
-                 reaches that moment"
-            ),
-            Self::BadRequest { line, body } => write!(f, "line {line}: {body}"),
-        }
-    }
-}
-
-impl std::error::Error for Failure {}
 
 /// Executes scripts on its own simulated cluster.
 #[derive(Debug)]

@@ -4,8 +4,6 @@
 //! aren't known yet. The second pass substitutes the nodes when the line runs, so actions and
 //! recordings contain only node numbers.
 
-use std::fmt;
-
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Cluster, Machine, Status};
 use winnow::error::{ContextError, ErrMode};
@@ -33,24 +31,15 @@ pub(crate) enum Aliases {
 pub struct UnresolvedCommand(String);
 
 /// Why an alias matches no node at the moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AliasError {
     /// The command uses `leader`, but none of the running nodes is a leader.
+    #[error("there is no leader right now, so `leader` doesn't refer to any node")]
     Leads,
     /// The command with this name uses `all`, but it doesn't apply to any node.
+    #[error("there is no node to {0}")]
     Is(&'static str),
-}
-
-impl fmt::Display for AliasError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Leads => {
-                write!(f, "there is no leader right now, so `leader` doesn't refer to any node")
-            }
-            Self::Is(command) => write!(f, "there is no node to {command}"),
-        }
-    }
 }
 
 impl UnresolvedCommand {

@@ -1,7 +1,5 @@
 //! Syntax errors, and suggestions for correcting them.
 
-use std::fmt;
-
 use kvorum_determinism::text::shortened;
 use kvorum_determinism::text::spelling::closest_spelling;
 use winnow::error::{ContextError, StrContext, StrContextValue};
@@ -16,7 +14,8 @@ const MAX_WORD_CHARS: usize = 40;
 const MAX_LINE_CHARS: usize = 200;
 
 /// A syntax error in a line.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}, column {column}: {}", explain_mistake(self))]
 pub struct Mistake {
     /// The line number, starting at 1. It's always 1 if a single line was parsed.
     pub line: usize,
@@ -30,12 +29,6 @@ pub struct Mistake {
     pub meant: Option<String>,
     /// A complete explanation, if the line is wrong for a reason other than one unexpected word.
     pub reason: Option<String>,
-}
-
-impl fmt::Display for Mistake {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, column {}: {}", self.line, self.column, explain_mistake(self))
-    }
 }
 
 /// Describes a syntax error, without its line and column.
@@ -54,8 +47,6 @@ pub fn explain_mistake(Mistake { expected, found, meant, reason, .. }: &Mistake)
         None => text,
     }
 }
-
-impl std::error::Error for Mistake {}
 
 impl Mistake {
     /// Converts a `winnow` error that occurred at byte `offset` of `line`.

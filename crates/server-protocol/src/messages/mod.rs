@@ -20,8 +20,6 @@ pub(crate) mod batch;
 pub(crate) mod host;
 pub(crate) mod participant;
 
-use std::fmt;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -30,32 +28,23 @@ use serde::de::DeserializeOwned;
 pub const VERSION: u16 = 9;
 
 /// Why a message can't be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+///
+/// Its text fits the reason in a WebSocket close frame, which is limited to 123 bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// It has more than this many bytes.
+    #[error("the message is longer than {0} bytes")]
     TooLong(usize),
     /// It has this unsupported version.
+    #[error(
+        "the app and the server have different versions ({0}, {VERSION}); reload the page or \
+         restart the server"
+    )]
     Version(u16),
     /// It's incomplete or malformed.
+    #[error("the message is damaged")]
     Damaged,
 }
-
-/// Short enough for the reason in a WebSocket close frame, which is limited to 123 bytes.
-impl fmt::Display for MessageError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLong(max) => write!(f, "the message is longer than {max} bytes"),
-            Self::Version(version) => write!(
-                f,
-                "the app and the server have different versions ({version}, {VERSION}); reload the \
-                 page or restart the server"
-            ),
-            Self::Damaged => write!(f, "the message is damaged"),
-        }
-    }
-}
-
-impl std::error::Error for MessageError {}
 
 /// Encodes a message, prefixed with the protocol version.
 ///

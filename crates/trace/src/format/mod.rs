@@ -8,8 +8,6 @@ pub(crate) mod message;
 pub(crate) mod symptom;
 pub(crate) mod time_precision;
 
-use std::fmt;
-
 use kvorum_api::RealClient;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{Outcome, Value};
@@ -275,27 +273,16 @@ pub enum FromPage {
 }
 
 /// Why a trace can't be read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TraceError {
+    #[error("the trace is larger than {} MiB", MAX_TRACE_BYTES / (1024 * 1024))]
     TooLong,
+    #[error("the trace contains no events")]
     Empty,
     /// The number of the invalid line, counting from 1, and what's wrong with it.
+    #[error("line {0} of the trace can't be read: {1}")]
     Line(usize, String),
 }
-
-impl fmt::Display for TraceError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLong => {
-                write!(f, "the trace is larger than {} MiB", MAX_TRACE_BYTES / (1024 * 1024))
-            }
-            Self::Empty => write!(f, "the trace contains no events"),
-            Self::Line(line, why) => write!(f, "line {line} of the trace can't be read: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for TraceError {}
 
 /// Whether `text` is in Kvorum's own trace format, rather than a log that has to be imported. A
 /// trace starts with a `begun` event, although other output may come before it.
