@@ -22,7 +22,7 @@
 //! 6. Style the field in `styles/cluster/cards.css` or one of the `card-*.css` files beside it.
 //!    Both `Brief` and `Compact` cards have `data-density="compact"`, so use `[data-brief]` to tell
 //!    them apart.
-//! 7. If the field should appear in exported images, draw it in `crates/render/src/drawing/card.rs`
+//! 7. If the field should appear in exported images, draw it in `crates/export/src/card.rs`
 //!    as well. Exports don't use the card's HTML.
 //!
 //! Next, add a test to `src/tests/markup/cards.rs`. If you added a property, give it a value in

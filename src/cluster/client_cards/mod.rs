@@ -3,7 +3,7 @@
 //! [`card`] renders one client, and [`menu`] its popup, in which [`orders`] sends its requests and
 //! starts its routines. [`cuts`] has the ways to cut a client off.
 //! `crates/render/src/geometry/client_row.rs` positions the cards, and exported pictures draw them
-//! in `crates/render/src/drawing/client_card.rs`.
+//! in `crates/export/src/client_card.rs`.
 //!
 //! None of this is in the first download, so call it only if there are clients.
 

@@ -26,7 +26,6 @@ pub fn revision_label(revision: Revision) -> String {
 }
 
 /// Describes a request without its conditions, as in `report = old` or `read counter`.
-#[inline(never)]
 pub fn operation_label(operation: &Operation) -> String {
     match operation {
         Operation::Write(command) => changes_label(command),
@@ -37,7 +36,6 @@ pub fn operation_label(operation: &Operation) -> String {
 }
 
 /// Describes a whole command, as in `report = old, if lock is #2`.
-#[inline(never)]
 pub fn command_label(command: &Command) -> String {
     let changes = changes_label(command);
     if let Some(expected) = command.basic().and_then(|basic| basic.expected_value) {
@@ -123,7 +121,6 @@ pub(crate) struct Failure {
 
 impl Failure {
     /// Returns `None` if the command took effect.
-    #[inline(never)]
     pub(crate) fn of(command: &Command, outcome: &Outcome) -> Option<Self> {
         let about = |key, found| Self { key: Some(key_label(key)), found };
         let plain = |found: String| Self { key: None, found };

@@ -105,7 +105,6 @@ impl Blackboard {
         Some(&self.typed_text)
     }
 
-    #[inline(never)]
     pub(crate) fn update(&mut self, event: BoardEvent, context: Context) -> Vec<Request> {
         match event {
             BoardEvent::Open => return self.open(context),

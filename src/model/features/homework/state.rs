@@ -48,7 +48,6 @@ impl HomeworkState {
     }
 
     /// Opens an assignment for the student, or changes which submissions the teacher is grading.
-    #[inline(never)]
     pub(crate) fn update(&mut self, event: HomeworkEvent) -> Vec<Request> {
         if let HomeworkEvent::OpenLink(link) = &event
             && link.contains(ASSIGNMENT_MARK)

@@ -68,7 +68,6 @@ impl Slide {
 
 impl AppState {
     /// The slide's steps, or `None` if this isn't a slide or its content has no steps.
-    #[inline(never)]
     pub(crate) fn slide_steps(&self) -> Option<SlideSteps> {
         let slide = self.slide.as_ref()?;
         let (current, count) = self.step_and_count()?;
@@ -76,7 +75,6 @@ impl AppState {
     }
 
     /// Whether [`SlideCommand::Next`] or [`SlideCommand::Back`] would do anything.
-    #[inline(never)]
     pub(crate) fn slide_can_move(&self, command: SlideCommand) -> bool {
         let Some(SlideSteps { first, last, current }) = self.slide_steps() else { return false };
         match command {

@@ -130,7 +130,6 @@ fn describe_action(action: &Action) -> Option<String> {
 }
 
 /// Describes what was done to a client in plain words, such as "pausing Ada".
-#[inline(never)]
 fn describe_client_action(name: &ActorName, action: &ActorAction) -> String {
     let verb = match action {
         ActorAction::Add => "adding",

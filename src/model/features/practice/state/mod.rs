@@ -123,7 +123,6 @@ impl Practice {
 
     /// Handles an event, and returns what the rest of the app has to do. `seed` is used only if the
     /// event starts a set of random problems.
-    #[inline(never)]
     pub(crate) fn update(&mut self, event: PracticeEvent, seed: u64) -> Vec<Request> {
         let progress = self.progress.get_or_insert_default();
 
