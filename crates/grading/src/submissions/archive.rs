@@ -1,11 +1,10 @@
 //! Opens ZIP archives and office documents, most of which are ZIP archives of XML files.
 
-use std::io::{Cursor, Read, Write};
+use std::io::{Cursor, Read};
 
 use kvorum_course::MAX_SUBMISSION_BYTES;
 use roxmltree::{Document, Node};
-use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, ZipArchive, ZipWriter};
+use zip::ZipArchive;
 
 use crate::submissions::skipped::SkipReason;
 use crate::submissions::spreadsheet;
@@ -13,9 +12,7 @@ use crate::submissions::table::Rows;
 
 pub(super) const MAX_FILES: usize = 10_000;
 
-const DAMAGED: SkipReason = SkipReason::Unusable("this archive is damaged");
-
-pub(crate) enum ArchiveContents {
+pub(super) enum ArchiveContents {
     Files(Vec<(String, Vec<u8>)>),
     Sheets(Vec<Rows>),
     /// The text of a word processor's document.
@@ -33,18 +30,19 @@ pub(super) fn has_archive_magic(bytes: &[u8]) -> bool {
 }
 
 /// Opens an archive, or returns `None` if the file isn't one.
-pub(crate) fn open(bytes: &[u8]) -> Option<Result<ArchiveContents, SkipReason>> {
+pub(super) fn open(bytes: &[u8]) -> Option<Result<ArchiveContents, SkipReason>> {
     if bytes.starts_with(LEGACY_OFFICE_MAGIC) {
         return Some(spreadsheet::other(bytes).map(ArchiveContents::Sheets));
     }
     if !has_archive_magic(bytes) {
         return None;
     }
-    Some(unpack(bytes).and_then(interpret))
+    Some(unpack(bytes).and_then(|files| interpret(bytes, files)))
 }
 
 /// Returns the path and contents of each file in a ZIP archive, with a limit on their total size.
-fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, SkipReason> {
+pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, SkipReason> {
+    const DAMAGED: SkipReason = SkipReason::Unusable("this archive is damaged");
     const LOCKED: SkipReason =
         SkipReason::Unusable("this archive is damaged or password-protected");
 
@@ -74,31 +72,18 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, SkipReason> {
     Ok(files)
 }
 
-/// Packs a spreadsheet's parts again for calamine. Given the original, it would unpack entries that
-/// we skipped, without a limit on their size, and reject harmless flaws in the ZIP headers.
-fn repack(files: &[(String, Vec<u8>)]) -> Result<Vec<u8>, SkipReason> {
-    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
-
-    let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-    for (path, contents) in files {
-        archive.start_file(path, options).map_err(|_| DAMAGED)?;
-        archive.write_all(contents).map_err(|_| DAMAGED)?;
-    }
-    archive.finish().map(Cursor::into_inner).map_err(|_| DAMAGED)
-}
-
 /// Reads a ZIP archive as a spreadsheet, a document, or plain files, judging by the `files` in it.
-fn interpret(files: Vec<(String, Vec<u8>)>) -> Result<ArchiveContents, SkipReason> {
+fn interpret(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<ArchiveContents, SkipReason> {
     let file = |name: &str| files.iter().find(|(known, _)| known == name).map(|(_, file)| file);
     let text = |name: &str| file(name).map(|file| String::from_utf8_lossy(file));
 
     if file("xl/workbook.xml").is_some() {
-        return spreadsheet::xlsx(&repack(&files)?, &files).map(ArchiveContents::Sheets);
+        return spreadsheet::xlsx(&files).map(ArchiveContents::Sheets);
     }
     let is_xlsb = file("xl/workbook.bin").is_some();
     let is_ods = text("mimetype").is_some_and(|mime_type| mime_type.contains("spreadsheet"));
     if is_xlsb || is_ods {
-        return spreadsheet::other(&repack(&files)?).map(ArchiveContents::Sheets);
+        return spreadsheet::other(bytes).map(ArchiveContents::Sheets);
     }
 
     let body = ["word/document.xml", "content.xml"].into_iter().find_map(text);

@@ -6,7 +6,7 @@
 //! student.
 
 pub(crate) mod account;
-pub(crate) mod archive;
+mod archive;
 mod columns;
 mod duplicates;
 mod email;
@@ -23,7 +23,7 @@ pub(crate) mod roster;
 pub(crate) mod score;
 pub(crate) mod sender;
 pub(crate) mod skipped;
-pub(crate) mod spreadsheet;
+mod spreadsheet;
 pub(crate) mod table;
 pub(crate) mod worksheet;
 

@@ -3,8 +3,8 @@
 use csv::ReaderBuilder;
 
 /// A row's line number in the file, and its cells.
-pub(crate) type Row = (u64, Vec<String>);
-pub(crate) type Rows = Vec<Row>;
+pub(super) type Row = (u64, Vec<String>);
+pub(super) type Rows = Vec<Row>;
 
 /// The possible delimiters. If two fit equally well, the earlier one wins.
 const DELIMITERS: [char; 3] = ['\t', ';', ','];

@@ -2,7 +2,6 @@
 
 use kvorum_course::CHALLENGES;
 
-use super::spreadsheets::{pack, workbook};
 use super::submissions::{class_from_files, signed_links, solution_link, summaries, zip_archive};
 
 /// A Word document in which `link` is split across two runs of text.
@@ -18,12 +17,32 @@ fn docx_with_link(link: &str) -> Vec<u8> {
 
 /// An Excel workbook with the columns Name and Link, and Çelik's `link` in row 3.
 fn xlsx_with_link(link: &str) -> Vec<u8> {
-    let [name_header, link_header, name, link] = ["Name", "Link", "Çelik", link]
-        .map(|text| format!(r#"<c t="inlineStr"><is><t>{text}</t></is></c>"#));
-
-    pack(&workbook(&format!(
-        r#"<row>{name_header}{link_header}</row><row r="3">{name}{link}</row>"#
-    )))
+    let sheet = "<worksheet \
+        xmlns=\"http://schemas.openxmlformats.org/spreadsheetml/2006/main\"><sheetData><row \
+        r=\"1\"><c r=\"A1\" t=\"inlineStr\"><is><t>Name</t></is></c><c r=\"B1\" \
+        t=\"inlineStr\"><is><t>Link</t></is></c></row><row r=\"3\"><c r=\"A3\" \
+        t=\"inlineStr\"><is><t>Çelik</t></is></c><c r=\"B3\" \
+        t=\"inlineStr\"><is><t>LINK</t></is></c></row></sheetData></worksheet>"
+        .replace("LINK", link);
+    zip_archive(&[
+        ("[Content_Types].xml", b"<Types \
+            xmlns=\"http://schemas.openxmlformats.org/package/2006/content-types\"/>"),
+        ("_rels/.rels", b"<Relationships \
+            xmlns=\"http://schemas.openxmlformats.org/package/2006/relationships\"><Relationship \
+            Id=\"rId1\" \
+            Type=\"http://schemas.openxmlformats.org/officeDocument/2006/relationships/officeDocument\" \
+            Target=\"xl/workbook.xml\"/></Relationships>"),
+        ("xl/workbook.xml", b"<workbook \
+            xmlns=\"http://schemas.openxmlformats.org/spreadsheetml/2006/main\" \
+            xmlns:r=\"http://schemas.openxmlformats.org/officeDocument/2006/relationships\"><sheets><sheet \
+            name=\"A\" sheetId=\"1\" r:id=\"rId1\"/></sheets></workbook>"),
+        ("xl/_rels/workbook.xml.rels", b"<Relationships \
+            xmlns=\"http://schemas.openxmlformats.org/package/2006/relationships\"><Relationship \
+            Id=\"rId1\" \
+            Type=\"http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet\" \
+            Target=\"worksheets/sheet1.xml\"/></Relationships>"),
+        ("xl/worksheets/sheet1.xml", sheet.as_bytes()),
+    ])
 }
 
 #[test]
@@ -55,17 +74,6 @@ fn links_are_found_in_an_archives_documents_and_other_files_are_skipped() {
 
     // The three system files and the photo are skipped.
     assert_eq!(class.skipped.len(), 4, "{:?}", class.skipped);
-}
-
-#[test]
-fn a_workbook_whose_zip_headers_disagree_is_graded() {
-    // The first file's own header repeats its name from the archive's directory, at this offset.
-    let mut workbook = xlsx_with_link(&signed_links()[2].1);
-    workbook[30] = b'x';
-
-    let class = class_from_files(&[("marks.xlsx", workbook)]);
-
-    assert_eq!(summaries(&class), ["marks.xlsx:3 Çelik: passed"]);
 }
 
 #[test]

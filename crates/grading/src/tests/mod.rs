@@ -7,5 +7,4 @@ mod handouts;
 mod platforms;
 mod practice;
 mod senders;
-mod spreadsheets;
 mod submissions;

@@ -2,26 +2,30 @@
 //! address is put before the cell's text so that it's found like any other link.
 //!
 //! `xlsx.rs` reads Excel's usual format, which forms and learning platforms export. `other.rs`
-//! reads the rest, but not in the app, which would have to download their parsers and the tables of
-//! old text encodings.
+//! reads the rest with calamine, but not in the app, where that would add 320 kB to the download.
+//!
+//! calamine 0.41 can read `.xlsx` files too, but it would lose work that our reader finds. It
+//! decodes `_x0041_` inside a hyperlink's address, which can occur in a submission's link, and it
+//! rejects a whole workbook for a harmless flaw such as a sloppy `<dimension>`. Even that reader
+//! alone would add 130 kB to the download, and a dozen crates to every build of the app.
 
 mod number_format;
 #[cfg(not(target_arch = "wasm32"))]
-mod other;
+pub(crate) mod other;
 pub(crate) mod xlsx;
 
 use crate::submissions::links;
 use crate::submissions::skipped::SkipReason;
 use crate::submissions::table::Rows;
 
-pub(crate) const UNREADABLE: SkipReason =
+const UNREADABLE: SkipReason =
     SkipReason::Unusable("this spreadsheet can't be read; try saving it as CSV");
 
 const SECONDS_PER_DAY: u64 = 86_400;
 
-/// Reads the sheets that may hold submissions from an `.xlsx` file that unpacks to `files`.
-pub(super) fn xlsx(bytes: &[u8], files: &[(String, Vec<u8>)]) -> Result<Vec<Rows>, SkipReason> {
-    xlsx::sheets(bytes, files).map(keep_sheets_with_links)
+/// Reads the sheets that may hold submissions from the unpacked `files` of an `.xlsx` workbook.
+pub(super) fn xlsx(files: &[(String, Vec<u8>)]) -> Result<Vec<Rows>, SkipReason> {
+    xlsx::sheets(files).map(keep_sheets_with_links)
 }
 
 /// Reads the sheets that may hold submissions from an `.xls`, `.xlsb`, or `.ods` file.

@@ -27,12 +27,13 @@ pub(super) enum Symbol {
 }
 
 impl NumberFormat {
-    /// Looks up one of the standard's Chinese, Japanese, Korean, and Thai formats, which a workbook
-    /// refers to only by ID.
-    pub(super) fn regional(id: u32) -> Self {
+    /// Looks up one of the standard's predefined formats, which a workbook refers to only by ID.
+    pub(super) fn built_in(id: u32) -> Self {
         match id {
+            14..=22 | 45 | 47 => Self::Date,
+            // These are the Chinese, Japanese, Korean, and Thai formats for dates and times.
             27..=36 | 50..=58 | 71..=78 | 80 | 81 => Self::Date,
-            79 => Self::Duration,
+            46 | 79 => Self::Duration,
             _ => Self::Plain,
         }
     }

@@ -1,4 +1,4 @@
-//! Reads `.xls`, `.xlsb`, and `.ods` files, for which calamine has no number formats.
+//! Reads `.xls`, `.xlsb`, and `.ods` files with the `calamine` crate.
 
 use std::io::Cursor;
 
