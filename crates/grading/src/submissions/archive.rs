@@ -52,13 +52,14 @@ pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, SkipReason>
     let mut bytes_left = MAX_SUBMISSION_BYTES;
     for index in 0..archive.len() {
         let file = archive.by_index(index).map_err(|_| LOCKED)?;
-        if !file.is_file() {
+        if file.is_dir() {
             continue;
         }
         if files.len() == MAX_FILES {
             return Err(SkipReason::TooManyFiles);
         }
 
+        let is_symlink = file.is_symlink();
         let name = file.name().map(|name| name.into_owned());
         let name = name.unwrap_or_else(|_| format!("file {index}"));
 
@@ -67,7 +68,11 @@ pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, SkipReason>
         file.take(bytes_left + 1).read_to_end(&mut content).map_err(|_| DAMAGED)?;
         let length = content.len() as u64;
         bytes_left = bytes_left.checked_sub(length).ok_or(SkipReason::TooLargeUnpacked)?;
-        files.push((name, content));
+
+        // A link counts toward the limit too, because calamine would unpack it like any other part.
+        if !is_symlink {
+            files.push((name, content));
+        }
     }
     Ok(files)
 }
@@ -119,4 +124,23 @@ fn document_text(document: &Document<'_>) -> String {
         }
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use zip::ZipWriter;
+    use zip::write::SimpleFileOptions;
+
+    use super::*;
+
+    #[test]
+    fn a_symbolic_link_counts_toward_the_unpacked_size() {
+        let target = "x".repeat(MAX_SUBMISSION_BYTES as usize + 1);
+        let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
+        archive.add_symlink("content.xml", target, SimpleFileOptions::default()).unwrap();
+
+        let bytes = archive.finish().unwrap().into_inner();
+
+        assert_eq!(unpack(&bytes), Err(SkipReason::TooLargeUnpacked));
+    }
 }
