@@ -73,7 +73,6 @@ pub(crate) fn start(on_new_version: Callback<()>) {
 }
 
 /// Adds the JavaScript engine and the editor to the cache, as soon as the release is cached.
-#[inline(never)]
 pub(crate) fn cache_engine_and_editor() {
     let Some(ready) = container().and_then(|container| container.ready().ok()) else { return };
     spawn_local(async move {

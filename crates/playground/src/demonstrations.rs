@@ -40,7 +40,6 @@ impl From<Problem> for StartError {
 }
 
 /// The leader whose menu offers [`Demonstration::CLASSICS`], if they can start now.
-#[inline(never)]
 pub fn starting_leader(playground: &Playground) -> Option<NodeId> {
     guide(playground)?.replaceable_leader()
 }
@@ -84,7 +83,6 @@ pub fn first_unseen(playground: &Playground) -> Option<Demonstration> {
 }
 
 /// The extensions that are off, or `None` if the run also differs from the default in other ways.
-#[inline(never)]
 pub fn disabled_extensions(playground: &Playground) -> Option<Vec<Extension>> {
     let cluster = playground.cluster();
     if !differs_only_in_extensions(cluster) {
@@ -107,7 +105,6 @@ pub fn has_other_modifications(playground: &Playground) -> bool {
 }
 
 /// How many writes that were acknowledged to external clients a demonstration would roll back.
-#[inline(never)]
 pub fn writes_taken_back(playground: &Playground, demonstration: Demonstration) -> u64 {
     let start = match (demonstration, before_last_split(playground)) {
         (Demonstration::ReplaySplit, Some(position)) => position,

@@ -33,7 +33,6 @@ pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, InvalidText> {
 ///
 /// Line endings are kept, unless they're all lone CRs, as on old Macs. Some spreadsheets still
 /// write those and no other code handles them, so they become LFs.
-#[inline(never)]
 pub fn decode_lossy(bytes: &[u8]) -> (Cow<'_, str>, Option<InvalidText>) {
     let (mut text, has_replacements) = decode_bytes(bytes);
     if text.contains('\r') && !text.contains('\n') {

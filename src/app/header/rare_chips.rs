@@ -123,7 +123,6 @@ pub(super) fn live_store(
 }
 
 /// Renders a chip that the user can click to jump to the present.
-#[inline(never)]
 fn catch_up_button(
     label: &'static str,
     title: &'static str,

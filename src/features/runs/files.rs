@@ -39,7 +39,6 @@ pub(super) fn download_saved_run(session: &Session, run: &SavedRun, run_name: &s
 
 /// Opens the homework in the URL, unless its dialog would cover a problem that the student was
 /// solving before a reload.
-#[inline(never)]
 pub(crate) fn open_homework_at_startup(session: &Session) {
     let state = session.state();
     let resumes_practice = state.was_practicing_before_reload();

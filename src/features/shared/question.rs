@@ -41,7 +41,6 @@ pub(crate) fn answers(
 }
 
 /// Renders the buttons for the answers to a lesson's question.
-#[inline(never)]
 pub(crate) fn answer_buttons(
     labels: &[String],
     is_pressed: &dyn Fn(usize) -> Option<bool>,

@@ -205,7 +205,6 @@ fn log_tail(log: &ProgramLog, saved_log: &ProgramLog, commit_index: u64) -> Vec<
 }
 
 /// Looks up a node's index in a field such as `matchIndex`, which may be a `Map` or a plain object.
-#[inline(never)]
 pub(crate) fn index_for_node(memory: &ProgramValue, field: &str, node: NodeId) -> Option<u64> {
     let node_name = node.to_string();
     match memory.get(field)? {
@@ -287,7 +286,6 @@ pub(crate) fn store_in(memory: &ProgramValue) -> Option<StoreEntries<'_>> {
 
 /// Returns a node's store, whether the node runs the built-in Raft or a program. Returns `None` if
 /// the node is down or its program has no store.
-#[inline(never)]
 pub(crate) fn store_of(machine: &Machine) -> Option<StoreEntries<'_>> {
     match machine.store() {
         Some(store) => {

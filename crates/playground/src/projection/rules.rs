@@ -71,7 +71,6 @@ pub(crate) fn reset_actions(cluster: &Cluster) -> Vec<Action> {
 
 /// The rules that have been switched at any point in this run, even if they've been switched back.
 /// Choosing the paper's Raft doesn't count.
-#[inline(never)]
 pub fn ever_switched(cluster: &Cluster) -> Vec<Rule> {
     // `Lapses` doesn't list its rules, but adding one that it already has changes nothing.
     let lapses = cluster.settings().lapses;

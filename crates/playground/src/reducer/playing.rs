@@ -183,7 +183,6 @@ impl Playground {
 
     /// Goes to the stop of [`Self::play_to`] at once. Unlike a seek, this ends with the caption that
     /// playing would have led to.
-    #[inline(never)]
     pub fn skip_to_stop(&mut self) {
         // Beyond two minutes of playing, the caption isn't worth the wait.
         const MAX_ADVANCES: u32 = 1_200;

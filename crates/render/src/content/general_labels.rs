@@ -13,7 +13,6 @@ const MAX_LISTED_CHANGES: usize = 4;
 
 /// A label such as `lock=c1 if new`, `txn a=50 b=50`, `renew lock`, or `lock expires`. Returns
 /// `None` for a plain command. The caller shortens it to the room that it has.
-#[inline(never)]
 pub(super) fn general_label(command: &Command) -> Option<String> {
     if command.basic().is_some() {
         return None;

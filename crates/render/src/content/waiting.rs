@@ -125,7 +125,6 @@ fn command_with_revision(entry: &EntryView) -> Option<(Command, Revision)> {
 }
 
 /// The writes that `node` hasn't applied yet, oldest first. `stored` looks up a key in its store.
-#[inline(never)]
 pub(super) fn waiting_writes<'a>(
     node: &'a NodeView,
     stored: &dyn Fn(&Key) -> Known,

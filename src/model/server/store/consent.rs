@@ -13,7 +13,6 @@ use crate::model::run::confirmation::{Confirmation, deleted_keys};
 impl AppState {
     /// The question to ask before `input` is sent to the store. Returns `None` if there's no need
     /// to ask, or if the input won't go to the store.
-    #[inline(never)]
     pub(in crate::model) fn store_confirmation(&self, input: &Input) -> Option<Confirmation> {
         let follower = self.server.follower()?;
         if !self.server.is_connected() || !follower.is_for_store(input, &self.playground) {

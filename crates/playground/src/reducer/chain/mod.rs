@@ -101,7 +101,6 @@ impl Playground {
     }
 
     /// Plays until the run can end without losing a request or a leadership transfer.
-    #[inline(never)]
     pub fn finish_run(&mut self) {
         // A run pauses when it reaches its length limit, but the next run should keep playing.
         if self.context.run.check_length_limit().is_err() {
@@ -132,7 +131,6 @@ impl Playground {
     /// Continues the cluster in a new run. The result depends only on the current state, so a tab
     /// that's following the server can do the same. Returns `false` if the nodes run a custom
     /// program.
-    #[inline(never)]
     pub fn begin_next_run(&mut self) -> bool {
         let Some(base) = self.next_base() else { return false };
 
