@@ -41,6 +41,7 @@ const SUBMISSION_EXTENSIONS: [&str; 3] = [".csv", ".tsv", ".eml"];
 
 /// Opens the files that the user chose or dropped. Go modules are loaded first, because the other
 /// files may need them. If there are no other files, the last module is run.
+#[inline(never)]
 pub(super) fn open_all(session: Session, files: Vec<File>) {
     let (module_files, other_files): (Vec<_>, Vec<_>) =
         files.into_iter().partition(modules::is_module);

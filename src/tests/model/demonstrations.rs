@@ -1,8 +1,9 @@
 //! Starting a demonstration with clients from anywhere, and keeping the lecturer's place in it.
 
+use kvorum_playground::{Input, Playground};
+use kvorum_determinism::time::Time;
 use kvorum_course::demonstrations::Page;
 use kvorum_determinism::digest::Digest;
-use kvorum_playground::Input;
 use kvorum_playground::director::Demonstration;
 
 use super::store::{ORDER_PAID_DUMP, open_shop, server};
@@ -133,6 +134,34 @@ fn going_back_from_a_lesson_resumes_the_demonstration_but_exiting_it_is_final() 
 
     world.send(GuideRequest::Leave);
     reload(&mut world);
+    assert!(!world.state.shows_story());
+}
+
+#[test]
+fn exiting_a_demonstration_is_final_even_after_another_run_has_begun_to_open() {
+    let mut world = start_lost_update(World::open("", false, 1));
+    go_to_step(&mut world, 3);
+    let mut long_run = Playground::new(3, 2);
+    long_run.apply_and_finish(Input::Console("wait 60s".into())).expect("a valid command");
+    world.send(Input::open(long_run.archive()));
+    world.send(Input::GiveUp);
+    assert_eq!(place(&world).0.number, 3);
+
+    world.send(GuideRequest::Leave);
+    world.send_and_settle(Shortcut::StartOver);
+    world.send_and_settle(Shortcut::Back);
+
+    assert!(!world.state.shows_story());
+}
+
+#[test]
+fn starting_over_with_the_same_seed_ends_a_demonstration() {
+    let mut world = start_lost_update(World::open("?seed=7", false, 1));
+    go_to_step(&mut world, 2);
+    world.send_and_settle(Input::Seek(Time::ZERO));
+
+    world.send_and_settle(Shortcut::StartOver);
+
     assert!(!world.state.shows_story());
 }
 
