@@ -141,6 +141,12 @@ impl AppState {
     }
 
     pub(in crate::model) fn move_story(&mut self, story_move: Move) {
+        // An opening that was canceled leaves a place behind, which must not outlive an exit.
+        if matches!(story_move, Move::Close) {
+            self.interrupted_story
+                .take_if(|place| demonstrations::has_place(&self.playground, place));
+        }
+
         // Like Play, a move takes control of playback.
         self.on_user_input(&Input::Play);
         let result = demonstrations::apply(&mut self.playground, story_move);

@@ -1,10 +1,10 @@
 //! Starting a demonstration with clients from anywhere, and keeping the lecturer's place in it.
 
-use kvorum_playground::{Input, Playground};
-use kvorum_determinism::time::Time;
 use kvorum_course::demonstrations::Page;
 use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
 use kvorum_playground::director::Demonstration;
+use kvorum_playground::{Input, Playground};
 
 use super::store::{ORDER_PAID_DUMP, open_shop, server};
 use super::world::World;

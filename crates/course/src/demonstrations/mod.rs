@@ -18,7 +18,7 @@ use kvorum_playground::Playground;
 use kvorum_playground::demonstrations::{self as classics, StartError};
 use kvorum_playground::director::Demonstration;
 
-pub use self::place::{place, resume};
+pub use self::place::{has_place, place, resume};
 pub use self::player::{Move, Page, apply, can_start_plot, destination, page, running};
 use self::plots::Plot;
 pub use self::steps::{IDS, id, named, rehearse, step_count, steps, stops_of_run};

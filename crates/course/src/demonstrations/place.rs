@@ -57,6 +57,12 @@ pub fn resume(playground: &mut Playground, place: &str) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Whether `place` is in the run on screen.
+#[inline(never)]
+pub fn has_place(playground: &Playground, place: &str) -> bool {
+    read(playground, place).is_some()
+}
+
 /// Identifies a run by its branches and by the first `done` actions of the current one. Later
 /// actions don't count, because HTTP clients may add some while the run is with the server.
 fn fingerprint(playground: &Playground, done: usize) -> u64 {
@@ -81,7 +87,13 @@ fn read(playground: &Playground, text: &str) -> Option<(PlotPlayer, Spot, bool)>
     };
     let visits: Vec<Visit> = std::iter::from_fn(read_visit).collect();
 
+    // A new cluster with the same seed has the same fingerprint, but none of the steps' actions.
+    let is_in_run = |spot: Spot| {
+        spot.branch != shown.branch || spot.position.done <= playground.recording().actions.len()
+    };
+
     let is_valid = (1..=plot.steps.len()).contains(&visits.len())
+        && visits.iter().all(|visit| is_in_run(visit.arrived.unwrap_or(visit.began)))
         && fingerprint(playground, shown.position.done) == expected_fingerprint;
     is_valid.then_some((PlotPlayer { plot, visits }, shown, is_playing))
 }
