@@ -23,7 +23,7 @@
 //! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
 //! `bin/` contains the entry point for the command-line tool.
 
-// A draft leaves out the only users of some code. See `features/unbuilt.rs`.
+// A draft leaves out the only users of some code. See `features/shared/unbuilt.rs`.
 #![cfg_attr(not(feature = "extras"), allow(unused))]
 
 mod app;

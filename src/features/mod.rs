@@ -17,5 +17,3 @@ pub(crate) mod runs;
 pub(crate) mod search;
 pub(crate) mod shared;
 pub(crate) mod timeline;
-#[cfg(not(feature = "extras"))]
-pub(crate) mod unbuilt;

@@ -13,7 +13,7 @@ use test_support::folder::list_entries;
 use crate::files::{path, read};
 
 /// The protocol's version, and the digest of its types.
-const CURRENT: (u16, u64) = (9, 18105051399709480367);
+const CURRENT: (u16, u64) = (9, 12768710292589199439);
 
 /// The types that are sent as whole messages.
 const MESSAGES: [&str; 6] =

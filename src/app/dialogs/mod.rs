@@ -32,7 +32,7 @@ use crate::features::runs::share::ShareDialog;
 use crate::features::runs::share_trace::ShareRecordingDialog;
 use crate::features::shared::student;
 #[cfg(not(feature = "extras"))]
-use crate::features::unbuilt;
+use crate::features::shared::unbuilt;
 use crate::model::features::homework::state::HomeworkDialog;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};

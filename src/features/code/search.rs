@@ -3,8 +3,8 @@
 use kvorum_course::Weakness;
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Program;
+use kvorum_search::Search;
 use kvorum_search::background::coordinator::{SearchPhase, Status};
-use kvorum_search::background::shard::Search;
 use kvorum_sim::check::Property;
 use yew::{Callback, Html, MouseEvent, Properties, component, html, use_state};
 

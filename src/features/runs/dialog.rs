@@ -18,7 +18,7 @@ use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_file_button;
 use crate::features::runs::storage::Storage;
 #[cfg(not(feature = "extras"))]
-use crate::features::unbuilt;
+use crate::features::shared::unbuilt;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::ui::handles::Handles;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};

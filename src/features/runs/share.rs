@@ -29,7 +29,7 @@ use crate::features::shared::link::{
     MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_rerender,
 };
 #[cfg(not(feature = "extras"))]
-use crate::features::unbuilt;
+use crate::features::shared::unbuilt;
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};

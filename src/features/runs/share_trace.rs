@@ -11,7 +11,7 @@ use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_file_button;
 use crate::features::shared::link::{Audience, Link, MAX_LINK_BYTES};
 #[cfg(not(feature = "extras"))]
-use crate::features::unbuilt;
+use crate::features::shared::unbuilt;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};

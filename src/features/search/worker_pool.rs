@@ -10,10 +10,10 @@ use std::ops::Range;
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
+use kvorum_search::Search;
 use kvorum_search::background::coordinator::{
     Coordinator, SearchPhase, SearchUpdate, Status, WorkerId,
 };
-use kvorum_search::background::shard::Search;
 use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::clock;

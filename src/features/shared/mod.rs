@@ -8,3 +8,5 @@ pub(crate) mod opened_link;
 pub(crate) mod question;
 pub(crate) mod student;
 pub(crate) mod thumbnail;
+#[cfg(not(feature = "extras"))]
+pub(crate) mod unbuilt;

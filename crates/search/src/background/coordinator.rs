@@ -14,8 +14,10 @@ use kvorum_playground::formats::Archive;
 use kvorum_playground::history::Program;
 use kvorum_raft::Rule;
 
-use crate::background::shard::{Search, SearchHit, Shard, Size, WorkerReport};
+use crate::background::shard::{SearchHit, Shard, WorkerReport};
 use crate::background::worker_task::WorkerTask;
+use crate::shrink::Size;
+use crate::trial::Search;
 
 /// Identifies a worker. IDs are unique across searches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

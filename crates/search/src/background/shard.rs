@@ -13,17 +13,15 @@ use kvorum_playground::view::Speed;
 use kvorum_raft::Rule;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::check::{Property, Run};
-use kvorum_sim::cluster::Action;
+use kvorum_sim::cluster::{Action, FaultKind};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::module::{ModuleRef, Numbering};
 
-use crate::{
-    BackgroundFaults, Effort, Finding, Report, ShrunkRun, is_chance_stall, is_log_misread,
-    run_trial, shrink,
-};
-
-pub use crate::{MAX_SWARM_NODES, Search, Size};
-pub use kvorum_sim::cluster::FaultKind;
+use crate::confirmation::is_log_misread;
+use crate::faults::BackgroundFaults;
+use crate::shrink::{Effort, ShrunkRun, Size, shrink};
+use crate::trial::stalls::is_chance_stall;
+use crate::trial::{Finding, Report, Search, run_trial};
 
 /// The number of events between two progress reports.
 const EVENTS_PER_REPORT: u64 = 100_000;

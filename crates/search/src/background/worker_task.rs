@@ -9,8 +9,9 @@ use kvorum_sim::program::Source;
 use kvorum_sim::program::module::Part;
 
 use crate::background::shard::{Shard, ShardOptions, WorkerReport};
-use crate::faults::lab;
-use crate::{BackgroundFaults, Effort, Search};
+use crate::faults::{BackgroundFaults, lab};
+use crate::shrink::Effort;
+use crate::trial::Search;
 
 /// Everything that a worker needs to do its part of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -191,7 +191,7 @@ fn stills(frame: &Frame, status: UseStateSetter<String>) -> Option<Html> {
 
 #[cfg(not(feature = "extras"))]
 fn stills(_: &Frame, _: UseStateSetter<String>) -> Option<Html> {
-    Some(crate::features::unbuilt::button("Pictures"))
+    Some(crate::features::shared::unbuilt::button("Pictures"))
 }
 
 fn markup_field(markup: String, node_ref: NodeRef) -> Html {

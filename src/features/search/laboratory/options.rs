@@ -2,7 +2,8 @@
 
 use kvorum_determinism::text::counts::grouped;
 use kvorum_playground::projection::rules::{RuleView, properties};
-use kvorum_search::background::shard::{FaultKind, MAX_SWARM_NODES};
+use kvorum_search::MAX_SWARM_NODES;
+use kvorum_sim::cluster::FaultKind;
 use yew::{Callback, Html, UseStateHandle, html};
 
 use super::settings::{SearchSettings, Target};

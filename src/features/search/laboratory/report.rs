@@ -5,8 +5,9 @@ use kvorum_determinism::text::lists::and_list;
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::Rule;
 use kvorum_render::format::clock::clock_text;
+use kvorum_search::Size;
 use kvorum_search::background::coordinator::{SearchPhase, Status};
-use kvorum_search::background::shard::{SearchHit, Size};
+use kvorum_search::background::shard::SearchHit;
 use yew::{Callback, Html, MouseEvent, html};
 
 /// The box below the search's buttons. It's rendered even before the first search, because screen
@@ -132,8 +133,8 @@ fn seconds(duration: RealTime) -> String {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_search::Search;
     use kvorum_search::background::coordinator::Coordinator;
-    use kvorum_search::background::shard::Search;
 
     use super::*;
 

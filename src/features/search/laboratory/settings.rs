@@ -3,7 +3,9 @@
 use std::ops::Range;
 
 use kvorum_playground::projection::rules::RuleView;
-use kvorum_search::background::shard::{FaultKind, Search, search};
+use kvorum_search::Search;
+use kvorum_search::background::shard::search;
+use kvorum_sim::cluster::FaultKind;
 
 /// The property that a search tries to violate.
 #[derive(Clone, Copy, Debug, PartialEq)]

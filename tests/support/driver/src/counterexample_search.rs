@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use kvorum_raft::Rule;
-use kvorum_search::background::shard::Size;
+use kvorum_search::Size;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::{sleep, timeout};
 

@@ -3,8 +3,9 @@
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
+use kvorum_search::Search;
 use kvorum_search::background::coordinator::{Coordinator, SearchPhase, SearchUpdate};
-use kvorum_search::background::shard::{Search, Shard, WorkerReport};
+use kvorum_search::background::shard::{Shard, WorkerReport};
 use kvorum_search::background::worker_task::WorkerTask;
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;

@@ -123,7 +123,7 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
     });
     let save_buttons = cfg_select! {
         feature = "extras" => worksheet_buttons(form, set, assignment_title),
-        _ => crate::features::unbuilt::button("Save worksheet"),
+        _ => crate::features::shared::unbuilt::button("Save worksheet"),
     };
 
     html! {
