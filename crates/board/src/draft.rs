@@ -14,17 +14,16 @@ pub struct Draft {
     pub skipped: Vec<String>,
     first_index: usize,
     has_lines: bool,
-    /// Why the text as a whole can't be read.
-    refusal: Option<String>,
+    read_error: Option<String>,
 }
 
 impl Draft {
     pub fn parse(text: &str) -> Self {
         match read_table(text) {
             Ok(Table { rows, skipped, first_index, has_lines }) => {
-                Self { rows, skipped, first_index, has_lines, refusal: None }
+                Self { rows, skipped, first_index, has_lines, read_error: None }
             }
-            Err(why) => Self { refusal: Some(why), first_index: 1, ..Self::default() },
+            Err(why) => Self { read_error: Some(why), first_index: 1, ..Self::default() },
         }
     }
 
@@ -37,7 +36,7 @@ impl Draft {
         (!self.skipped.is_empty()).then(|| format!("Ignored: “{}”.", self.skipped.join("”, “")))
     }
 
-    /// Changes a square, which may be past the end of its log. Trailing empty squares are removed.
+    /// Changes an entry, which may be past the end of its log. Empty cells at the end are removed.
     pub fn set(&mut self, Square { node, index }: Square, text: &str) {
         let Some(Row { cells, .. }) = self.rows.get_mut(node) else { return };
         cells.resize(cells.len().max(index + 1), String::new());
@@ -45,16 +44,15 @@ impl Draft {
         while cells.pop_if(|cell| cell.is_empty()).is_some() {}
     }
 
-    /// Validates the draft, and returns either the board or the first mistake.
     pub fn board(&self) -> Result<Board, Mistake> {
-        if let Some(why) = &self.refusal {
+        if let Some(why) = &self.read_error {
             return Err(Mistake { square: None, sentence: why.clone() });
         }
         Ok(Board { goal: Goal::from_rows(&self.rows, self.first_index)? })
     }
 }
 
-/// Formats the draft so that [`Draft::parse`] reads back the same squares.
+/// Formats the draft so that [`Draft::parse`] reads back the same rows.
 impl fmt::Display for Draft {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let separator = if self.has_lines { "\n" } else { " / " };

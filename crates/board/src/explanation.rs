@@ -22,7 +22,7 @@ const UNDECIDED: &str = "Kvorum can't decide whether it can still be committed, 
 pub struct Explanation {
     pub board: Board,
     history: Result<Vec<Reign>, NoHistory>,
-    /// The terms of the safe entries, or `None` if the board is impossible.
+    /// The terms of the safe entries, or `None` if the logs are impossible.
     safe: Option<Vec<Term>>,
 }
 
@@ -38,7 +38,7 @@ pub struct Ballot {
 /// An entry that could still be overwritten.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsafeEntry {
-    /// The entry's square in the first row that has it.
+    /// The entry's position in the first log that has it.
     pub square: Square,
     /// For example, `entry 2 of term 3`.
     pub label: String,
@@ -87,7 +87,7 @@ impl Explanation {
         self.history.as_deref().ok()
     }
 
-    /// Why the board is possible, impossible or undecided.
+    /// Why the logs are possible, impossible, or undecided.
     pub fn reason(&self) -> String {
         match &self.history {
             Ok(reigns) => describe_history(reigns, self.board.naming()),
@@ -106,12 +106,10 @@ impl Explanation {
         (0..ballots.len()).filter(|node| ballots[*node].wins).collect()
     }
 
-    /// Returns how an election would go with each node as the candidate.
     pub fn ballots(&self) -> Vec<Ballot> {
         (0..self.board.logs().len()).map(|node| self.ballot(node)).collect()
     }
 
-    /// Counts the votes that `node` would get from the running nodes in the next election.
     fn ballot(&self, node: usize) -> Ballot {
         let Goal { logs, down, naming, .. } = &self.board.goal;
         let candidate = naming.node(node).to_string();
@@ -146,7 +144,6 @@ impl Explanation {
         }
     }
 
-    /// The rule behind the ballots.
     pub fn election_rule(&self) -> String {
         let needed = majority(self.board.logs().len());
         format!(
@@ -157,7 +154,7 @@ impl Explanation {
         )
     }
 
-    /// The index of the last safe entry, counted from 1; `None` for an impossible board.
+    /// The index of the last safe entry, counted from 1; `None` for impossible logs.
     pub fn safe_index(&self) -> Option<usize> {
         self.safe.as_ref().map(Vec::len)
     }
@@ -210,7 +207,7 @@ impl Explanation {
         entries
     }
 
-    /// The nodes that have a copy of the entry on this square.
+    /// The nodes that have a copy of the entry at this position.
     fn holders(&self, square: Square) -> Vec<usize> {
         let logs = self.board.logs();
         let prefix = &logs[square.node][..=square.index];
@@ -221,7 +218,7 @@ impl Explanation {
     fn unsafe_entry(&self, square: Square, contenders: &[usize]) -> Option<UnsafeEntry> {
         let Goal { logs, naming, .. } = &self.board.goal;
         let holders = self.holders(square);
-        let rival = *contenders.iter().find(|node| !holders.contains(node))?;
+        let winner_without_entry = *contenders.iter().find(|node| !holders.contains(node))?;
 
         let (fate, outlook) = match contenders.iter().find(|node| holders.contains(node)) {
             None => (Fate::Doomed, DOOMED.to_string()),
@@ -238,7 +235,7 @@ impl Explanation {
             holders.len(),
             logs.len(),
             if is_on_majority { " (a majority), but" } else { ", and" },
-            self.describe_election(rival, "without"),
+            self.describe_election(winner_without_entry, "without"),
         );
         let term = logs[square.node][square.index];
         let label = format!("entry {} of term {term}", naming.index(square.index));
@@ -259,12 +256,12 @@ impl Explanation {
     /// Says who leads at the end of the story, if a row is marked `leader`.
     pub fn leader_sentence(&self) -> Option<String> {
         if let Some(node) = self.board.goal.marked_leader() {
-            let more = if self.winning_nodes().contains(&node) {
+            let ending = if self.winning_nodes().contains(&node) {
                 ", so try setting a key and watching the logs"
             } else {
                 " because it was elected before any nodes went down"
             };
-            return Some(format!("{} is the leader{more}.", default_node_name(node)));
+            return Some(format!("{} is the leader{ending}.", default_node_name(node)));
         }
 
         let node = *self.board.goal.leaders.first()?;

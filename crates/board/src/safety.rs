@@ -13,7 +13,7 @@
 //! - If all old parts are equal, every leader sends that part and then newer entries. No
 //!   contender's log ever gets old enough to vote for this node, or for one after it.
 //! - Otherwise one contender has an old part that another lacks. As a leader, it can put that part
-//!   on all the others, after which they vote for this node. [`Future::age_logs`] does it.
+//!   on all the others, which then vote for this node ([`Future::overwrite_newer_logs`]).
 //!
 //! In the first case, every future leader's log consists of a contender's entries and new ones. So
 //! an entry that no contender has is *doomed*, meaning that it can never be committed. Any other
@@ -36,7 +36,7 @@ pub(crate) fn contenders(logs: &[Log]) -> Vec<usize> {
         // A node that can't win now still has a chance if two contenders disagree about entries
         // that are no newer than its log. One can then overwrite the other's newer entries.
         let can_win_later =
-            first_with_other_old_part(logs, &contenders, rank(&logs[node])).is_some();
+            first_with_different_prefix(logs, &contenders, rank(&logs[node])).is_some();
         if !can_win(logs, node) && !can_win_later {
             break;
         }
@@ -45,7 +45,7 @@ pub(crate) fn contenders(logs: &[Log]) -> Vec<usize> {
     contenders
 }
 
-/// The entries that all contenders have.
+/// The entries that are on every node that could ever become the leader.
 pub(crate) fn safe_entries(logs: &[Log]) -> &[Term] {
     let contenders = contenders(logs);
     let first = &logs[contenders[0]];
@@ -53,18 +53,18 @@ pub(crate) fn safe_entries(logs: &[Log]) -> &[Term] {
     &first[..lengths.min().unwrap_or(0)]
 }
 
-/// The longest prefix of `log` whose rank is at most `limit`.
-fn old_part(log: &[Term], limit: Rank) -> &[Term] {
+/// Cuts `log` until it's no more up to date than `limit`, which is a last term and a length.
+fn cut_to_rank(log: &[Term], limit: Rank) -> &[Term] {
     &log[..(0..=log.len()).rfind(|length| rank(&log[..*length]) <= limit).unwrap_or(0)]
 }
 
-/// Finds the first of `nodes` whose old part differs from that of `nodes[0]`.
-fn first_with_other_old_part(logs: &[Log], nodes: &[usize], limit: Rank) -> Option<usize> {
-    let first = old_part(&logs[*nodes.first()?], limit);
-    nodes.iter().copied().find(|node| old_part(&logs[*node], limit) != first)
+/// Finds the first of `nodes` whose log differs from `nodes[0]`'s when both are cut to `limit`.
+fn first_with_different_prefix(logs: &[Log], nodes: &[usize], limit: Rank) -> Option<usize> {
+    let first = cut_to_rank(&logs[*nodes.first()?], limit);
+    nodes.iter().copied().find(|node| cut_to_rank(&logs[*node], limit) != first)
 }
 
-/// A continuation of a history.
+/// The terms that might follow the end of a history.
 pub(crate) struct Future {
     /// The latest term, which starts out as the history's last one.
     now: Reign,
@@ -72,7 +72,7 @@ pub(crate) struct Future {
 }
 
 impl Future {
-    /// Returns a continuation that overwrites every copy of the last of `entries`, or `None` if
+    /// Returns further terms that overwrite every copy of the last of `entries`, or `None` if
     /// that entry is safe.
     pub(crate) fn losing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let lacks = |node: &usize| !last.logs[*node].starts_with(entries);
@@ -90,7 +90,8 @@ impl Future {
         Some(future.reigns)
     }
 
-    /// Returns a continuation that commits the last of `entries`, or `None` if no contender has it.
+    /// Returns further terms that commit the last of `entries`, or `None` if no node that has that
+    /// entry can ever be elected.
     pub(crate) fn committing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let mut holders = contenders(&last.logs);
         holders.retain(|node| last.logs[*node].starts_with(entries));
@@ -117,59 +118,59 @@ impl Future {
         Some(future.reigns)
     }
 
-    /// Runs elections that leave `node`'s log as it is, but make enough of the other logs older
-    /// than it that it can win. A log gets older when a leader replaces its end with the leader's
-    /// *old part*, which is the part that's no newer than `node`'s log.
+    /// Runs elections after which `node` can win, without changing its log. Leaders do this by
+    /// replacing newer entries with older ones: `1 2 4` won't vote for `1 3`, but `1 2 2` will.
     fn make_electable(&mut self, node: usize) {
         let logs = &self.now.logs;
         if can_win(logs, node) {
             return;
         }
 
-        // Aging the logs takes two electable nodes with different old parts.
+        // That takes two electable nodes whose older entries conflict, so first get a second one.
         let limit = rank(&logs[node]);
-        if let Some(other) = first_with_other_old_part(logs, &contenders(logs), limit) {
-            self.make_electable(other);
+        if let Some(rival) = first_with_different_prefix(logs, &contenders(logs), limit) {
+            self.make_electable(rival);
         }
 
-        // That may already have aged the logs enough.
+        // That may already have overwritten enough of the newer logs.
         let logs = &self.now.logs;
         if can_win(logs, node) {
             return;
         }
 
-        let winners = || (0..logs.len()).filter(|node| can_win(logs, *node));
-        // Find one node to send its old part, and another that doesn't have that part.
-        let pair = winners().find_map(|sender| {
-            let lacks = |other: &usize| !logs[*other].starts_with(old_part(&logs[sender], limit));
-            Some((sender, winners().find(lacks)?))
+        let electable = || (0..logs.len()).filter(|node| can_win(logs, *node));
+        // Find one node to send its older entries, and another that lacks them.
+        let sender_and_rival = electable().find_map(|sender| {
+            let lacks =
+                |rival: &usize| !logs[*rival].starts_with(cut_to_rank(&logs[sender], limit));
+            Some((sender, electable().find(lacks)?))
         });
-        if let Some((sender, other)) = pair {
-            self.age_logs(sender, other, limit);
+        if let Some((sender, rival)) = sender_and_rival {
+            self.overwrite_newer_logs(sender, rival, limit);
         }
     }
 
-    /// Overwrites the logs that are newer than `limit` with `sender`'s old part, so that only a
-    /// minority stays newer. `other` must be an electable node that lacks that part.
-    fn age_logs(&mut self, sender: usize, other: usize, limit: Rank) {
+    /// Overwrites the logs that are more up to date than `limit` with `sender`'s log, cut to that
+    /// limit, so that only a minority stays newer. `rival` must be electable and lack that prefix.
+    fn overwrite_newer_logs(&mut self, sender: usize, rival: usize, limit: Rank) {
         let logs = &self.now.logs;
-        let sent_part = old_part(&logs[sender], limit).to_vec();
+        let prefix = cut_to_rank(&logs[sender], limit).to_vec();
         let is_newer = |node: &usize| *node != sender && rank(&logs[*node]) > limit;
         let newer_nodes: Vec<usize> = (0..logs.len()).filter(is_newer).collect();
 
         let mut holders = newer_nodes.clone();
-        holders.retain(|node| logs[*node].starts_with(&sent_part));
+        holders.retain(|node| logs[*node].starts_with(&prefix));
         if holders.len() >= logs.len() - majority(logs.len()) {
-            // Sending the part doesn't shorten a log that already has it, so `other` must overwrite
+            // Sending a prefix doesn't shorten a log that already has it, so `rival` must overwrite
             // those logs first. A new entry keeps the sender electable in the meantime.
             self.elect(sender);
             self.write();
-            self.elect(other);
-            self.send(self.now.logs[other].len(), holders);
+            self.elect(rival);
+            self.send(self.now.logs[rival].len(), holders);
         }
 
         self.elect(sender);
-        self.send(sent_part.len(), newer_nodes);
+        self.send(prefix.len(), newer_nodes);
     }
 
     fn elect(&mut self, leader: usize) {

@@ -10,7 +10,7 @@ use crate::{Board, Naming, Square};
 /// The lesson ID that all of the blackboard's talks share.
 pub const WALKTHROUGH_ID: &str = "blackboard";
 
-/// Whether a continuation loses or commits an entry.
+/// Whether an entry ends up lost or committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Lost,
@@ -26,7 +26,6 @@ pub struct Story {
 }
 
 impl Story {
-    /// Writes the story of how the board's logs came about.
     pub(crate) fn from_history(board: &Board, history: &[Reign]) -> Self {
         let down = &board.goal.down;
         let mut conclusion = "The logs now match the blackboard.".to_string();
@@ -72,7 +71,7 @@ impl Story {
     }
 }
 
-/// Writes `script` as a lesson file. The captions use the board's names, unlike the commands.
+/// Writes `script` as a lesson file. The captions use the node names that the user typed.
 fn narrate(board: &Board, title: &str, script: &Script, conclusion: &str) -> String {
     let naming = board.naming();
     let mut text = format!("# {title}\n# {}\n#id {WALKTHROUGH_ID}\n", board.to_text());

@@ -89,8 +89,8 @@ pub(super) fn explain_misapplied_entry(history: &History, request: u64) -> Optio
     // Guess that a collection that contains the key is the store, and that any other is the table
     // of executed requests. A repeated write points to the table.
     let key = write.command.key().to_string();
-    let is_suspect = |data: &ProgramValue| has_key(data, &key) != write.is_repeated;
-    if let Some(restored) = snapshots::explain_restored_snapshot(history, first.index, is_suspect) {
+    let may_be_bad = |data: &ProgramValue| has_key(data, &key) != write.is_repeated;
+    if let Some(restored) = snapshots::explain_restored_snapshot(history, first.index, may_be_bad) {
         return restored.with_preface(&background);
     }
 
@@ -137,7 +137,7 @@ fn apply_causes(applying: &PastStep, write: &Write<'_>) -> Vec<Cause> {
     causes.into_iter().map(|cause| applying.with_node_and_time(cause.described_as(&part))).collect()
 }
 
-/// The names that a state machine uses to handle this kind of write, or to detect its repetition.
+/// The names to look for in code that applies this kind of write, or detects its repetition.
 fn apply_topics<'s>(applying: &'s PastStep, write: &Write<'_>) -> Topics<'s> {
     let topics =
         Topics::new(&applying.step).with_name("key", SECONDARY).with_focus(Focus::TopicsOnly);
@@ -155,14 +155,14 @@ fn apply_topics<'s>(applying: &'s PastStep, write: &Write<'_>) -> Topics<'s> {
     }
 }
 
-/// Finds where a duplicate request should have been caught before `write`: the first guard that
-/// looks in a collection, and the call that a missing check would precede.
-fn duplicate_checks<'e>(applying: &'e PastStep, write: &Evaluation) -> Vec<&'e Evaluation> {
+/// Finds where a duplicate request should have been caught: the first condition around
+/// `store_update` that looks in a collection, and the call that a missing check would precede.
+fn duplicate_checks<'e>(applying: &'e PastStep, store_update: &Evaluation) -> Vec<&'e Evaluation> {
     let is_collection =
         |name: &String| snapshots::find_collection(&applying.memory, name).is_some();
     let looks_up = |guard: &&Evaluation| guard.site.fields.iter().any(is_collection);
-    let guards = applying.slice(write.line()).guards();
-    let call = write.parent.and_then(|parent| applying.evaluations().get(parent));
+    let guards = applying.slice(store_update.line()).guards();
+    let call = store_update.parent.and_then(|parent| applying.evaluations().get(parent));
     guards.into_iter().find(looks_up).into_iter().chain(call).collect()
 }
 

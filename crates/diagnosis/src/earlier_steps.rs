@@ -1,4 +1,4 @@
-//! Finds the causes that slicing the wrong step would miss.
+//! Finds the causes that searching only the wrong step would miss.
 //!
 //! A slice only contains code that ran in that step. But if a node votes twice because a restart
 //! erased its first vote, the mistake lies in an earlier step, and may be a line that was never
@@ -17,7 +17,6 @@ use super::past_step::PastStep;
 use super::relevance::{self, PRIMARY, Topics};
 use super::{Cause, Explanation, answers, errors, follower_progress, reads, snapshots, violations};
 
-/// Tries the heuristics for this kind of mistake in order, and returns the first one that fits.
 pub(super) fn explain(history: &History, misstep: &Misstep) -> Option<Explanation> {
     let last = history.last_step();
     match misstep {
@@ -151,7 +150,7 @@ fn unrecorded_own_vote(history: &History) -> Option<Explanation> {
         return None;
     }
 
-    // If a program never records its own vote, the layout may not have found the field.
+    // If a program never records its own vote, we may not know that field's name.
     let omission = match last.name_of(StateField::Vote) {
         Some(vote) => format!("but didn't record its own vote in `{vote}`"),
         None => "which counts as a vote for itself".to_owned(),
@@ -211,8 +210,8 @@ fn reads_disk(evaluation: &Evaluation) -> bool {
     evaluation.reads_field("saved")
 }
 
-/// Blames the first check of the node's role from `line` onward. A slice ends at its line, but the
-/// missing change of role would have come later.
+/// Blames the first check of the node's role from `line` onward. The usual search stops at `line`,
+/// but the missing change of role would have come later.
 fn role_check_after(past: &PastStep, line: Option<u32>) -> Option<Explanation> {
     let role = past.name_of(StateField::Role)?;
     let mut onward = past.evaluations().iter().skip_while(|earlier| Some(earlier.line()) != line);
@@ -240,11 +239,11 @@ fn missing_save(past: &PastStep, field: StateField) -> Option<Explanation> {
     let block_end = past.cause(last_statement.unwrap_or(change));
     let mut causes = vec![block_end.described_as("nothing is saved after this")];
 
-    // A false condition that controls no field may have skipped a branch that only saves.
-    let skip = in_same_call().find(|evaluation| {
+    // A false condition whose branches change no field may have skipped a branch that only saves.
+    let skipping_condition = in_same_call().find(|evaluation| {
         evaluation.is_condition() && evaluation.is_false() && evaluation.site.controls.is_empty()
     });
-    causes.extend(skip.map(|skip| past.cause(skip)));
+    causes.extend(skipping_condition.map(|condition| past.cause(condition)));
     Some(Explanation::from_causes(causes))
 }
 

@@ -17,7 +17,6 @@ use super::{Explanation, follower_progress, stalls};
 /// How many earlier steps to rerun when searching for a change.
 const MAX_EARLIER_STEPS: usize = 20;
 
-/// Tries each known pattern for an error at the wrong line, from the most specific to the least.
 pub(super) fn explain(history: &History) -> Option<Explanation> {
     stalls::explain_flood(history)
         .or_else(|| follower_progress::explain_index_beyond_log(history))
@@ -28,7 +27,7 @@ pub(super) fn explain(history: &History) -> Option<Explanation> {
 /// Searches recent restarts and snapshot installations for one that forgot to update an index that
 /// the failing line reads, such as `lastApplied`.
 fn unrestored_index(history: &History) -> Option<Explanation> {
-    // If the program fails on its first snapshot, the layout doesn't know that kind of message.
+    // If the program fails on its first snapshot, we don't recognize that kind of message yet.
     let may_restore_snapshot = |past: &&PastStep| match past.step.event {
         Event::Start { .. } => true,
         Event::Receive { .. } => {
@@ -111,11 +110,12 @@ fn last_numeric_change(history: &History) -> Option<Explanation> {
         Some((past, past.find_last(|change| changes_input(change) && is_number(change))?))
     })?;
 
-    // An offset and its list change together, so blame the list's change as well.
-    let list_change = past.find_last(|change| {
+    // A number such as a snapshot index changes along with the list that it is an offset into. So
+    // also blame a change to a list or object (these have no `value`) in the same call.
+    let collection_change = past.find_last(|change| {
         changes_input(change) && change.value.is_none() && change.parent == number_change.parent
     });
-    let changes = [number_change].into_iter().chain(list_change);
+    let changes = [number_change].into_iter().chain(collection_change);
     Some(Explanation::from_causes(changes.map(|change| past.dated_cause(change))))
 }
 

@@ -35,7 +35,7 @@ impl PeerNumber {
 
     /// Whether `other` is greater by one and its path differs in exactly one segment, as with
     /// `matchIndex.n2` and `nextIndex.n2`.
-    fn precedes(&self, other: &Self) -> bool {
+    fn is_just_before(&self, other: &Self) -> bool {
         let differences = self.path.iter().zip(&other.path).filter(|(left, right)| left != right);
         self.path.len() == other.path.len()
             && differences.count() == 1
@@ -53,12 +53,12 @@ impl PeerNumber {
 /// numbers that `line` depends on are true, in which case the calculation itself is wrong.
 pub(super) fn explain_overcount(
     history: &History,
-    counting: &PastStep,
+    leader: &PastStep,
     line: Option<u32>,
     index: Index,
 ) -> Option<Explanation> {
-    let number = find_false_number(history, counting, line, index)?;
-    trace_to_origin(history, counting, &number, &describe_missing_entry(number.peer, index.get()))
+    let number = find_false_match_index(history, leader, line, index)?;
+    trace_to_origin(history, leader, &number, &describe_missing_entry(number.peer, index.get()))
 }
 
 /// Explains why the leader believes that `peer` has more than `matching_entries` of its entries.
@@ -76,7 +76,7 @@ pub(super) fn explain_overestimate(
 
     // Recognize the match index by the next index that's one greater. That rules out other numbers,
     // such as heartbeat counters.
-    let has_next = |number: &&PeerNumber| numbers.iter().any(|next| number.precedes(next));
+    let has_next = |number: &&PeerNumber| numbers.iter().any(|next| number.is_just_before(next));
     let number =
         numbers.iter().filter(has_next).find(|number| number.value > matching_entries as f64)?;
     let contradiction = describe_missing_entry(peer, matching_entries as u64 + 1);
@@ -124,8 +124,8 @@ fn update_for_sender(past: &PastStep, numbers: &[PeerNumber]) -> Option<PeerNumb
     Some(PeerNumber { value, ..number.clone() })
 }
 
-/// Looks for a peer's number that the wrong line depends on, and that the leader kept from an
-/// earlier term instead of resetting it when it was elected.
+/// Looks for a number such as `matchIndex.n2` that the faulty line depends on, and that the leader
+/// kept from an earlier term instead of resetting it when it was elected.
 pub(super) fn explain_leftover_number(history: &History) -> Option<Explanation> {
     let past = history.last_step();
     let election = history.last_node_steps().find(|past| !past.step.before.is_leader())?;
@@ -146,16 +146,16 @@ fn describe_missing_entry(peer: NodeId, index: u64) -> String {
     format!("{peer} doesn't have the leader's entry {index}")
 }
 
-/// Goes back from `counting` to the step in which the leader got a false number, and explains that
-/// step. `contradiction` describes the fact that makes the number false.
+/// Finds and explains the step, up to `leader`, in which the leader got a false `number`,
+/// such as `matchIndex.n2`. `contradiction` describes the fact that makes the number false.
 fn trace_to_origin(
     history: &History,
-    counting: &PastStep,
+    leader: &PastStep,
     number: &PeerNumber,
     contradiction: &str,
 ) -> Option<Explanation> {
     let is_origin = |past: &&PastStep| !past.step.before.is_leader() || !number.predates(past);
-    let origin = history.node_steps_back_from(counting.node, counting).find(is_origin)?;
+    let origin = history.node_steps_back_from(leader.node, leader).find(is_origin)?;
     Some(if origin.step.before.is_leader() {
         explain_update(history, origin, number, contradiction)
     } else {
@@ -165,23 +165,23 @@ fn trace_to_origin(
 
 /// Finds a number that `line` depends on, and which claims that a peer has entry `index` although
 /// the peer's real log doesn't.
-fn find_false_number(
+fn find_false_match_index(
     history: &History,
-    counting: &PastStep,
+    leader: &PastStep,
     line: Option<u32>,
     index: Index,
 ) -> Option<PeerNumber> {
-    let PastStep { step, memory, .. } = counting;
+    let PastStep { step, memory, .. } = leader;
     let offset = usize::try_from(index.get() - 1).ok()?;
     let entry = step.after.log.get(offset)?;
-    let program_index = index_in_program(counting, index)?;
+    let program_index = index_in_program(leader, index)?;
 
-    let names_read = counting.fields_read_for(line);
+    let names_read = leader.fields_read_for(line);
     let mut numbers = numbers_of_peers(step, memory);
     numbers.retain(|number| names_read.contains(number.name()));
 
     let lacks_entry = |peer: &&NodeId| {
-        let latest_step = history.node_steps_back_from(**peer, counting).next();
+        let latest_step = history.node_steps_back_from(**peer, leader).next();
         latest_step.is_some_and(|past| past.step.after.log.get(offset) != Some(entry))
     };
     for peer in step.context.peers.iter().filter(lacks_entry) {
@@ -204,8 +204,8 @@ fn index_in_program(past: &PastStep, index: Index) -> Option<f64> {
     Some(program_commit + index.get() as f64 - count(past.step.after.commit_index) as f64)
 }
 
-/// Explains a step that set a false number. If the value came from a message, the sender's lines
-/// that computed it are blamed before the leader's own.
+/// Explains a step that set a false `number`, such as `matchIndex.n2`. If the value came from a
+/// message, the sender's lines that computed it are blamed before the leader's own.
 fn explain_update(
     history: &History,
     origin: &PastStep,

@@ -122,7 +122,6 @@ impl Cause {
         Self { line, last_line, text, part }
     }
 
-    /// Replaces the description of what the expression did.
     fn described_as(self, part: impl Into<String>) -> Self {
         Self { part: part.into(), ..self }
     }

@@ -117,12 +117,12 @@ impl PastStep {
         Cause::new(&self.step.source, evaluation)
     }
 
-    /// Like `cause`, but also names the node and time.
+    /// Blames `evaluation`, adding this node and time, as in "this ran on n1 at …".
     pub(super) fn dated_cause(&self, evaluation: &Evaluation) -> Cause {
         self.with_node_and_time(self.cause(evaluation))
     }
 
-    /// Returns dated causes for `evaluation` and for the most relevant of its inputs, if any.
+    /// Blames `evaluation` and the most relevant value that it uses, naming the node and time.
     pub(super) fn causes_with_best_input(
         &self,
         evaluation: &Evaluation,
@@ -159,7 +159,6 @@ impl PastStep {
         Some(self.cause(self.slice(line).helper_call().or(own)?))
     }
 
-    /// Adds this step's node and time to a cause, so that it can explain a later step.
     pub(super) fn with_node_and_time(&self, cause: Cause) -> Cause {
         Cause { part: format!("{} on {} at {}", cause.part, self.node, self.at), ..cause }
     }
@@ -172,7 +171,7 @@ impl PastStep {
         let possible_kinds: Vec<&str> =
             fields.iter().filter_map(|(_, value)| value.as_str()).collect();
 
-        let mut candidates = Vec::new();
+        let mut builders = Vec::new();
         for evaluation in self.evaluations().iter().filter(|evaluation| !evaluation.is_condition())
         {
             let site = &evaluation.site;
@@ -184,9 +183,9 @@ impl PastStep {
 
             if spells_out_kind || fields_built > 0 {
                 let rank = (spells_out_kind, !site.is_in_helper, fields_built);
-                candidates.push((rank, evaluation));
+                builders.push((rank, evaluation));
             }
         }
-        candidates.into_iter().max_by_key(|(rank, _)| *rank).map(|(_, builder)| builder)
+        builders.into_iter().max_by_key(|(rank, _)| *rank).map(|(_, builder)| builder)
     }
 }

@@ -20,8 +20,8 @@ use super::{Cause, Explanation, follower_progress};
 /// appended to the log, or if the node's commit index was recent enough.
 pub(super) fn explain_stale_read(history: &History, request: u64) -> Option<Explanation> {
     let arrival = history.request_arrival(history.last_step(), request)?;
-    let is_logged = arrival.step.before.log.len() != arrival.step.after.log.len();
-    if is_logged {
+    let was_appended = arrival.step.before.log.len() != arrival.step.after.log.len();
+    if was_appended {
         return None;
     }
 
@@ -71,14 +71,15 @@ fn missing_check_causes(history: &History, arrival: &PastStep, is_new_leader: bo
         return causes;
     }
 
-    // The second cause is the index that the read waits for, which matters only for a new leader.
+    // `deferral_causes` gives the line that queued the read and then the index that it waits for.
+    // That index only matters for a new leader, so drop it.
     causes.truncate(1);
-    let guard_input = || slice.guard_input().map(|input| responding.cause(input));
-    causes.extend(accepted_late_response(history).or_else(guard_input));
+    let condition_input = || slice.condition_input().map(|input| responding.cause(input));
+    causes.extend(accepted_late_response(history).or_else(condition_input));
     causes
 }
 
-/// Says which of the three reasons applies, and returns the topics for the check that's missing.
+/// Says why the node's state is stale, and returns the names that the missing check would use.
 fn reason_and_topics<'s>(
     responding: &'s PastStep,
     term: Term,

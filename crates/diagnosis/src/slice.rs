@@ -11,7 +11,7 @@
 //! value comes from the last evaluation that changed something of the same name, or from a
 //! condition that could have skipped such a change.
 //!
-//! Each dependency has a length, so every evaluation has a *distance* from the target. It also has
+//! Each dependency that we follow adds to an evaluation's *distance* from the target. It also has
 //! a *weight*, for its operators and for the names that it mentions (`relevance/`). Its score is
 //! its weight minus its distance. The numbers are heuristic, and they have no unit.
 //! `cargo xtask mutations` shows the effect of changing them.
@@ -24,17 +24,17 @@ use kvorum_sim::program::{Evaluation, Site, SiteKind};
 use super::evaluation::EvaluationExt;
 use super::relevance::{Position, Topics};
 
-// The length of each kind of dependency. A line depends on the assignment to a variable that it
-// reads, the result of a call in it, the change to a field that it reads, the condition around it,
-// each further condition around that one, and the call of its function.
-const TO_VARIABLE: i32 = 9;
-const TO_RESULT: i32 = 6;
-const TO_FIELD: i32 = 15;
-const TO_GUARD: i32 = 9;
-const TO_OUTER_GUARD: i32 = 3;
-const TO_CALLER: i32 = 9;
+// How far a line is from what it depends on: the assignment to a variable that it reads, the result
+// of a call in it, the change to a field that it reads, the condition around it, each further
+// condition around that one, and the call of its function. Farther means less suspicious.
+const VARIABLE_DISTANCE: i32 = 9;
+const RESULT_DISTANCE: i32 = 6;
+const FIELD_DISTANCE: i32 = 15;
+const GUARD_DISTANCE: i32 = 9;
+const OUTER_GUARD_DISTANCE: i32 = 3;
+const CALLER_DISTANCE: i32 = 9;
 
-/// An evaluation that only passes a value along divides the lengths of its dependencies by this.
+/// An evaluation that only passes a value along divides the distances from it by this.
 const PASS_THROUGH_DIVISOR: i32 = 3;
 
 /// The distance of everything that's farther away or outside the slice. Such evaluations remain
@@ -88,7 +88,7 @@ impl<'e> Slice<'e> {
     pub(super) fn ranked(&self, topics: &Topics) -> Vec<&'e Evaluation> {
         let distances = self.distances(topics);
 
-        // Consider everything near the target, plus the last evaluation of every site.
+        // Consider everything near the target, plus the last run of every expression.
         let last_by_site: BTreeMap<usize, usize> =
             (0..self.evaluations.len()).map(|index| (self.site(index).id, index)).collect();
         let candidates: BTreeSet<usize> =
@@ -96,7 +96,7 @@ impl<'e> Slice<'e> {
 
         let mut scores = Vec::new();
         for index in candidates {
-            if topics.is_dispatch(self.site(index))
+            if topics.only_selects_handler(self.site(index))
                 || topics.is_irrelevant_term_check(&self.evaluations[index])
             {
                 continue;
@@ -124,7 +124,7 @@ impl<'e> Slice<'e> {
     /// The fields and variables that the target's value is computed from, including those in the
     /// results of calls. Unlike `fields_read`, this ignores the conditions that guard the target.
     pub(super) fn input_names(&self) -> BTreeSet<&'e str> {
-        let direct: BTreeSet<usize> = self.target.into_iter().chain(self.variables()).collect();
+        let direct: BTreeSet<usize> = self.target.into_iter().chain(self.assignments()).collect();
         let call_results = direct.iter().flat_map(|index| self.result_sources(*index));
 
         let sites = direct.iter().copied().chain(call_results).map(|index| self.site(index));
@@ -134,12 +134,12 @@ impl<'e> Slice<'e> {
             .collect()
     }
 
-    /// Picks the most relevant assignment that feeds the target, or failing that, the call that
-    /// passed in its arguments.
+    /// Picks the most suspicious assignment to a variable that the target line uses, or failing
+    /// that, the call that passed in its arguments.
     pub(super) fn best_input(&self, topics: &Topics) -> Option<&'e Evaluation> {
-        // A variable that holds an object is only another name for it.
+        // Skip variables that hold an object (no `value`), since they're only aliases for it.
         let variables =
-            self.variables().into_iter().filter(|index| self.evaluations[*index].value.is_some());
+            self.assignments().into_iter().filter(|index| self.evaluations[*index].value.is_some());
         let best_variable = variables.max_by_key(|index| self.weight(*index, topics, true));
 
         // A call that reads no field except the method's name contributes no value of its own.
@@ -148,30 +148,30 @@ impl<'e> Slice<'e> {
         Some(&self.evaluations[best_variable.or(call)?])
     }
 
-    /// The assignments that feed the target, newest first.
+    /// The assignments that the target line's value is computed from, newest first.
     pub(super) fn calculation(&self) -> Vec<&'e Evaluation> {
-        self.variables().into_iter().rev().map(|index| &self.evaluations[index]).collect()
+        self.assignments().into_iter().rev().map(|index| &self.evaluations[index]).collect()
     }
 
-    /// Finds the last comparison or calculation that reaches the target's innermost guard through a
-    /// variable, such as `const isFresh = a >= b` before `if (isFresh)`.
-    pub(super) fn guard_input(&self) -> Option<&'e Evaluation> {
+    /// Finds the last comparison or calculation that reaches the innermost condition around the
+    /// target line through a variable, such as `const isFresh = a >= b` before `if (isFresh)`.
+    pub(super) fn condition_input(&self) -> Option<&'e Evaluation> {
         let target = self.target?;
         let guard =
             self.last_before(target, |site| self.site(target).guards.last() == Some(&site.id));
         let mut variables =
-            self.variables_of(guard).into_iter().map(|index| &self.evaluations[index]);
+            self.assignments_feeding(guard).into_iter().map(|index| &self.evaluations[index]);
         variables.rfind(|variable| variable.site.compares || variable.site.computes)
     }
 
-    /// The indexes of the assignments that feed the target.
-    fn variables(&self) -> BTreeSet<usize> {
-        self.variables_of(self.target)
+    /// The indexes of the assignments that the target line uses.
+    fn assignments(&self) -> BTreeSet<usize> {
+        self.assignments_feeding(self.target)
     }
 
-    /// The indexes of the assignments that feed evaluation `index`, directly or through other
+    /// The indexes of the assignments that evaluation `index` uses, directly or via other
     /// variables.
-    fn variables_of(&self, index: Option<usize>) -> BTreeSet<usize> {
+    fn assignments_feeding(&self, index: Option<usize>) -> BTreeSet<usize> {
         let mut found = BTreeSet::new();
         let mut pending = Vec::from_iter(index);
         while let Some(index) = pending.pop() {
@@ -184,8 +184,8 @@ impl<'e> Slice<'e> {
         found
     }
 
-    /// Finds the last condition that let the target run, ignoring those that only dispatch on the
-    /// kind of event. Falls back to the target's own statement.
+    /// Finds the last condition that let the target line run, ignoring those that only test the
+    /// kind of event. Falls back to the line's own statement.
     pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
         let mut target = self.target?;
         // An object's field on its own line has its own site, so climb to the whole statement.
@@ -198,7 +198,7 @@ impl<'e> Slice<'e> {
         let guard = self
             .control_dependencies(target, topics)
             .into_iter()
-            .map(|(index, _length)| index)
+            .map(|(index, _distance)| index)
             .filter(|index| self.evaluations[*index].is_condition())
             .max();
         Some(&self.evaluations[guard.unwrap_or(target)])
@@ -285,8 +285,9 @@ impl<'e> Slice<'e> {
         weight + topics.bonus(evaluation, Position { is_near, is_after_change })
     }
 
-    /// Weighs an evaluation's operators and the topics that it mentions. Mistakes are usually in
-    /// comparisons and calculations, so topics count only half in code that just moves values.
+    /// Rates an evaluation by its operators and by the `topics`, or relevant names, that it
+    /// mentions. Mistakes are usually in comparisons and calculations, so elsewhere names may count
+    /// only half.
     fn base_weight(&self, index: usize, topics: &Topics, is_near: bool) -> i32 {
         let site = self.site(index);
 
@@ -316,15 +317,15 @@ impl<'e> Slice<'e> {
         }
     }
 
-    /// Runs Dijkstra's algorithm backward along dependencies, and returns the distance of each
-    /// evaluation that's closer than `MAX_DISTANCE`, by index.
+    /// Maps each evaluation's index to how indirectly the line being explained depends on it, using
+    /// Dijkstra's algorithm. Evaluations at `MAX_DISTANCE` or beyond are left out.
     fn distances(&self, topics: &Topics) -> BTreeMap<usize, i32> {
-        // Start from the target, and from each site's last effect on the wrong field.
+        // Also start wherever an expression last affected the field that the broken rule is about.
         let mut pending = BTreeSet::from_iter(self.target.map(|target| (0, target)));
         let mut seen_sites = BTreeSet::new();
         for (index, evaluation) in self.evaluations.iter().enumerate().rev() {
             if topics.affects_wrong_field(evaluation) && seen_sites.insert(evaluation.site.id) {
-                pending.insert((TO_RESULT, index));
+                pending.insert((RESULT_DISTANCE, index));
             }
         }
 
@@ -344,18 +345,16 @@ impl<'e> Slice<'e> {
         distances
     }
 
-    /// The index of the latest evaluation before `index` whose site satisfies `predicate`.
     fn last_before(&self, index: usize, predicate: impl Fn(&Site) -> bool) -> Option<usize> {
         self.evaluations[..index].iter().rposition(|evaluation| predicate(&evaluation.site))
     }
 
-    /// The evaluations whose values evaluation `index` reads, as pairs of index and dependency
-    /// length.
+    /// The evaluations whose values evaluation `index` reads, each with its distance from `index`.
     fn inputs(&self, index: usize) -> impl Iterator<Item = (usize, i32)> {
         let variables =
-            self.variable_sources(index).into_iter().map(|source| (source, TO_VARIABLE));
-        let fields = self.field_sources(index).into_iter().map(|source| (source, TO_FIELD));
-        let results = self.result_sources(index).into_iter().map(|source| (source, TO_RESULT));
+            self.variable_sources(index).into_iter().map(|source| (source, VARIABLE_DISTANCE));
+        let fields = self.field_sources(index).into_iter().map(|source| (source, FIELD_DISTANCE));
+        let results = self.result_sources(index).into_iter().map(|part| (part, RESULT_DISTANCE));
         variables.chain(fields).chain(results)
     }
 
@@ -406,22 +405,23 @@ impl<'e> Slice<'e> {
         last_by_site.into_values().collect()
     }
 
-    /// The guards and the call that let evaluation `index` run, as pairs of index and dependency
-    /// length. Each guard is a little farther away than the one inside it.
+    /// The call and the enclosing conditions that let evaluation `index` run, each with its
+    /// distance from `index`. Outer conditions are farther away, which makes them less likely to be
+    /// blamed.
     fn control_dependencies(&self, index: usize, topics: &Topics) -> Vec<(usize, i32)> {
         let Evaluation { site, parent, .. } = &self.evaluations[index];
         // Ignore guards that were evaluated before the current call began.
         let call_start = parent.map_or(0, |parent| parent + 1);
 
-        let mut dependencies = Vec::from_iter(parent.map(|parent| (parent, TO_CALLER)));
-        let mut length = TO_GUARD;
+        let mut dependencies = Vec::from_iter(parent.map(|parent| (parent, CALLER_DISTANCE)));
+        let mut distance = GUARD_DISTANCE;
         for id in site.guards.iter().rev() {
             if let Some(guard) = self.last_before(index, |site| site.id == *id)
                 && guard >= call_start
-                && !topics.is_dispatch(self.site(guard))
+                && !topics.only_selects_handler(self.site(guard))
             {
-                dependencies.push((guard, length));
-                length += TO_OUTER_GUARD;
+                dependencies.push((guard, distance));
+                distance += OUTER_GUARD_DISTANCE;
             }
         }
         dependencies

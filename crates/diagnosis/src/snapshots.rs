@@ -18,13 +18,12 @@ use super::{Cause, Explanation};
 /// How many lines to blame in the step that restored a snapshot.
 const MAX_RESTORE_CAUSES: usize = 2;
 
-/// Explains how the node got entry `index` through a snapshot, from its disk or from a leader.
-/// Returns `None` if it didn't. Lines that restore a collection that `is_suspect` accepts come
-/// first.
+/// Explains how the node got entry `index` through a snapshot, from its disk or from a leader, or
+/// returns `None`. `may_be_bad` picks the collections, such as the store, to blame first.
 pub(super) fn explain_restored_snapshot(
     history: &History,
     index: u64,
-    is_suspect: impl Fn(&ProgramValue) -> bool,
+    may_be_bad: impl Fn(&ProgramValue) -> bool,
 ) -> Option<Explanation> {
     // Unlike a node's own snapshot, one from a leader reaches beyond the node's log.
     let installs_snapshot = |past: &PastStep| {
@@ -42,16 +41,16 @@ pub(super) fn explain_restored_snapshot(
     let background =
         format!("{} {how} a snapshot up to entry {last_index} at {}", past.node, past.at);
 
-    let mut changes = restoring_changes(history, past, is_suspect);
-    if changes.is_empty() {
-        changes = changes_beside_commit(past);
+    let mut restores = state_machine_restores(history, past, may_be_bad);
+    if restores.is_empty() {
+        restores = place_of_missing_restore(past);
     }
-    let restored: Vec<_> = changes.iter().flat_map(|change| &change.site.mutates).collect();
-    let causes = changes.iter().take(MAX_RESTORE_CAUSES).map(|change| past.dated_cause(change));
+    let fields: Vec<_> = restores.iter().flat_map(|change| &change.site.mutates).collect();
+    let causes = restores.iter().take(MAX_RESTORE_CAUSES).map(|change| past.dated_cause(change));
 
     // If the sender never took such a snapshot, its message must have misdescribed another one.
     let origin =
-        snapshot_creation(history, past, &restored).or_else(|| history.message_builder_cause(past));
+        snapshot_creation(history, past, &fields).or_else(|| history.message_builder_cause(past));
     Some(Explanation::new(background, causes.chain(origin)))
 }
 
@@ -60,13 +59,13 @@ fn is_start(past: &PastStep) -> bool {
     past.step.memory.is_none()
 }
 
-/// Picks the evaluations of `past` that restored the state machine, with suspect collections first.
-fn restoring_changes<'e>(
+/// Finds where `past` restored the state machine. Collections that `may_be_bad` come first.
+fn state_machine_restores<'e>(
     history: &History,
     past: &'e PastStep,
-    is_suspect: impl Fn(&ProgramValue) -> bool,
+    may_be_bad: impl Fn(&ProgramValue) -> bool,
 ) -> Vec<&'e Evaluation> {
-    // Skip plain values, because a response may have a number with the same name as a collection.
+    // Keep only objects, which have no `value`. A response may have a number of the same name.
     let changes = changed_collections(history.last_step(), past);
     let mut changes: Vec<_> = changes.filter(|change| change.value.is_none()).collect();
 
@@ -82,16 +81,16 @@ fn restoring_changes<'e>(
     }
 
     let memory = &history.last_step().memory;
-    let restores_suspect = |change: &Evaluation| {
-        change.site.mutates.iter().filter_map(|name| find_collection(memory, name)).any(&is_suspect)
+    let restores_bad_data = |change: &Evaluation| {
+        change.site.mutates.iter().filter_map(|name| find_collection(memory, name)).any(&may_be_bad)
     };
-    changes.sort_by_key(|change| !restores_suspect(change));
+    changes.sort_by_key(|change| !restores_bad_data(change));
     changes
 }
 
 /// Shows where the state machine should have been restored: at the last change in the call that
 /// updates the commit index, and at that update.
-fn changes_beside_commit(past: &PastStep) -> Vec<&Evaluation> {
+fn place_of_missing_restore(past: &PastStep) -> Vec<&Evaluation> {
     let commit = past.name_of(StateField::Commit);
     let commit_update = commit.and_then(|name| past.find_first(|update| update.changes(&name)));
     let last_change = past.find_last(|evaluation| {
@@ -114,11 +113,11 @@ pub(super) fn explain_index_without_term(past: &PastStep) -> Option<Explanation>
 }
 
 /// Blames the line that created or installed the snapshot that `restoring` later restored. That
-/// line must read one of the `restored` fields, and preferably builds an object.
+/// line must read one of the `restored_fields`, and preferably builds an object.
 fn snapshot_creation(
     history: &History,
     restoring: &PastStep,
-    restored: &[&String],
+    restored_fields: &[&String],
 ) -> Option<Cause> {
     let snapshot_index = restoring.step.after.compacted();
     let creates_snapshot = |past: &&PastStep| {
@@ -138,7 +137,7 @@ fn snapshot_creation(
         .iter()
         .filter(|evaluation| builds_object(evaluation) || evaluation.changes_anything())
         .filter(|evaluation| !evaluation.site.is_in_helper)
-        .filter(|evaluation| restored.iter().any(|name| evaluation.reads_field(name)))
+        .filter(|evaluation| restored_fields.iter().any(|name| evaluation.reads_field(name)))
         // This picks the last line that builds an object, or else the last line.
         .max_by_key(|evaluation| builds_object(evaluation))?;
     Some(creation.dated_cause(copy))

@@ -128,16 +128,16 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
     }
 }
 
-/// Blames the three parts of an exchange that keeps repeating: the leader's request that `follower`
-/// received, the response, and the leader's reaction to that.
-fn exchange_causes(history: &History, leader: NodeId, follower: &PastStep) -> Vec<Cause> {
+/// Blames the three parts of an exchange that keeps repeating: the leader's request in
+/// the step `at_follower`, the response, and the leader's reaction to that.
+fn exchange_causes(history: &History, leader: NodeId, at_follower: &PastStep) -> Vec<Cause> {
     // Messages have no IDs, so look for a response to a request of the same size.
     let responds_to_same_request = |past: &PastStep| {
         let responder = history.sender_of(past);
-        responder.is_some_and(|responder| message_size(responder) == message_size(follower))
+        responder.is_some_and(|responder| message_size(responder) == message_size(at_follower))
     };
-    let receipt = recent_steps_of(history, leader)
-        .find(|past| is_from(past, follower.node) && responds_to_same_request(past));
+    let at_leader = recent_steps_of(history, leader)
+        .find(|past| is_from(past, at_follower.node) && responds_to_same_request(past));
 
     // Blames the condition that made the sender build the message that `receiving` got.
     let decision_to_send = |receiving| {
@@ -145,9 +145,10 @@ fn exchange_causes(history: &History, leader: NodeId, follower: &PastStep) -> Ve
         sender.dated_decision_for(line)
     };
 
-    let request = decision_to_send(follower);
-    let response = receipt.and_then(decision_to_send).or_else(|| reaction_to_message(follower));
-    let reaction = receipt.and_then(reaction_to_message);
+    let request = decision_to_send(at_follower);
+    let response =
+        at_leader.and_then(decision_to_send).or_else(|| reaction_to_message(at_follower));
+    let reaction = at_leader.and_then(reaction_to_message);
     [request, response, reaction].into_iter().flatten().collect()
 }
 
@@ -157,7 +158,7 @@ fn reaction_to_message(past: &PastStep) -> Option<Cause> {
     let topics = Topics::new(&past.step).with_numbers(PRIMARY).with_flags(PRIMARY);
     let uses_message = |evaluation: &&Evaluation| {
         let site = &evaluation.site;
-        !site.is_in_helper && !topics.is_dispatch(site) && topics.weight(site) > 0
+        !site.is_in_helper && !topics.only_selects_handler(site) && topics.weight(site) > 0
     };
     let uses: Vec<&Evaluation> = past.evaluations().iter().filter(uses_message).collect();
 
@@ -229,8 +230,8 @@ fn waiting_request(history: &History, leader: NodeId) -> Option<Explanation> {
     });
 
     // The last top-level condition decided how the request would be handled.
-    let choice = arrival.find_last(is_top_level_condition).map(|last| arrival.dated_cause(last));
-    Some(Explanation::new(background, choice.into_iter().chain(wait_causes)))
+    let decision = arrival.find_last(is_top_level_condition).map(|last| arrival.dated_cause(last));
+    Some(Explanation::new(background, decision.into_iter().chain(wait_causes)))
 }
 
 /// Finds the latest arrival of a request that's still open, given one node's steps, newest first.

@@ -15,7 +15,6 @@ use super::past_step::PastStep;
 use super::relevance::{PRIMARY, Topics};
 use super::{Explanation, follower_progress};
 
-/// Tries the heuristics that fit the evidence, and falls back to blaming the last save.
 pub(super) fn explain(history: &History, evidence: Evidence) -> Option<Explanation> {
     let specific = match evidence {
         Evidence::Mismatch { .. } => blame_sender(history, StateField::Log),
@@ -31,8 +30,8 @@ pub(super) fn explain(history: &History, evidence: Evidence) -> Option<Explanati
     specific.or_else(|| last_save(history))
 }
 
-/// Blames the best cause, with respect to `field`, in the step that built the message that exposed
-/// the violation.
+/// In the step that built the message that exposed the violation, blames the likeliest line,
+/// favoring those that mention `field`.
 fn blame_sender(history: &History, field: StateField) -> Option<Explanation> {
     let (past, line) = history.message_builder_line(history.last_step())?;
     let topics = Topics::new(&past.step).with_field(field, PRIMARY);
@@ -47,7 +46,7 @@ fn misled_commit(history: &History, index: Index) -> Option<Explanation> {
         .or_else(|| blame_sender(history, StateField::Commit))
 }
 
-/// Blames the first step that marked entry `index` as committed, unless a leader took it.
+/// Blames the first step that marked entry `index` as committed, unless its node was the leader.
 fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
     let past =
         history.newest_first().filter(|past| past.step.after.commit_index >= Some(index)).last()?;

@@ -5,11 +5,11 @@ use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
 use crate::Naming;
 use crate::model::{
-    Log, Square, Term, branch_ends, common_length, entries_through_term, format_log, majority,
+    Log, Square, Term, common_length, entries_through_term, format_log, majority, maximal_logs,
     rank, squares,
 };
 
-/// Why Raft could never produce the logs on a board.
+/// Why Raft could never produce the given logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contradiction {
     /// The entries that contradict each other.
@@ -23,8 +23,8 @@ fn term_starts(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
         .filter(|(square, term)| square.index == 0 || logs[square.node][square.index - 1] != *term)
 }
 
-/// The first three checks ensure that the logs form a tree in which each term's entries are one
-/// unbroken run. The last check and the search for a history rely on that.
+/// The first three checks ensure that logs never agree again once they differ, and that each term's
+/// entries are consecutive. The last check and the search for a history rely on that.
 pub(crate) fn find(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
     find_decreasing_term(logs, naming)
         .or_else(|| find_log_mismatch(logs, naming))
@@ -87,50 +87,50 @@ fn find_term_with_two_starts(logs: &[Log], naming: &Naming) -> Option<Contradict
     })
 }
 
-/// Finds a leader that couldn't have won its election. Every entry on the board has been stored
-/// somewhere since its term, so each more up-to-date branch cost the leader at least one vote.
+/// Finds a leader that couldn't have won its election. Entries from earlier terms already existed
+/// then, so each conflicting log that was more up to date than the leader's cost it a vote.
 fn find_unelectable_leader(logs: &[Log], naming: &Naming) -> Option<Contradiction> {
-    term_starts(logs).find_map(|(first, term)| {
+    term_starts(logs).find_map(|(first_entry, term)| {
         // The leader's log at its election was everything before its first entry.
-        let leader_rank = rank(&logs[first.node][..first.index]);
-        let mut deniers = branch_ends(logs, term);
+        let leader_rank = rank(&logs[first_entry.node][..first_entry.index]);
+        let mut deniers = maximal_logs(logs, term);
         deniers.retain(|node| rank(entries_through_term(&logs[*node], term - 1)) > leader_rank);
 
         let lacks_majority = logs.len() - deniers.len() < majority(logs.len());
         let why = "already existed at the time of the election";
-        lacks_majority.then(|| lost_election(logs, naming, first, &deniers, why))
+        lacks_majority.then(|| lost_election(logs, naming, first_entry, &deniers, why))
     })
 }
 
-/// Explains that the leader whose term starts at `first` couldn't have been elected, because the
-/// `newer` nodes would have denied their votes. `why` says why they already had their entries.
+/// Explains that the leader that wrote `first_entry` couldn't have won, because `deniers` had more
+/// up-to-date logs. `why` completes the sentence "However, entries with the terms `1 2` on n3 …".
 pub(crate) fn lost_election(
     logs: &[Log],
     naming: &Naming,
-    first: Square,
-    newer: &[usize],
+    first_entry: Square,
+    deniers: &[usize],
     why: &str,
 ) -> Contradiction {
-    let term = logs[first.node][first.index];
+    let term = logs[first_entry.node][first_entry.index];
     let before_term = |node: usize| entries_through_term(&logs[node], term - 1);
 
-    let leader_log = match before_term(first.node) {
+    let leader_log = match before_term(first_entry.node) {
         [] => "an empty log".to_string(),
         log => format!("a log with the terms `{}`", format_log(log)),
     };
     let describe_log =
         |node: &usize| format!("`{}` on {}", format_log(before_term(*node)), naming.node(*node));
-    let votes_left = logs.len() - newer.len();
+    let votes_left = logs.len() - deniers.len();
     let reason = format!(
         "The leader of term {term} couldn't have been elected. It had {leader_log}, and no node \
          votes for a candidate whose log is less up to date than its own. However, entries with \
          the terms {} {why}. That leaves only {}, and a majority requires {} (§5.4.1).",
-        and_list_without_serial_comma(newer.iter().map(describe_log)),
+        and_list_without_serial_comma(deniers.iter().map(describe_log)),
         counted(votes_left as u64, "vote", "votes"),
         majority(logs.len())
     );
 
-    let mut squares = vec![first];
-    squares.extend(newer.iter().map(|&node| Square { node, index: before_term(node).len() - 1 }));
+    let mut squares = vec![first_entry];
+    squares.extend(deniers.iter().map(|&node| Square { node, index: before_term(node).len() - 1 }));
     Contradiction { squares, reason }
 }

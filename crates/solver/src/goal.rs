@@ -1,4 +1,4 @@
-//! Validates the rows of a table, and says which square has a mistake.
+//! Validates the rows of a table, and says which entry has a mistake.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Decides whether Raft could have produced a board, by searching for elections that lead to it.
+//! Decides whether Raft could have produced some logs, by searching for elections that lead there.
 //!
 //! Take `1 / 1 / 2`. n3 won term 2 with an empty log, so one of the others was still empty then.
 //! That node must have received its entry later, from a leader of term 3 that wrote nothing.
@@ -10,33 +10,33 @@
 //! empty as long as it can, and to receive its entries from the *last* leader that has them. That
 //! suggests going backward in time.
 //!
-//! At first every node is *pinned*, meaning that it must have the log shown on the board. To undo a
-//! term, remove that term's entries, and *free* each follower whose log is a prefix of the
-//! leader's, because it could have been empty until this term. The leader stays pinned, and must
-//! have been able to win against the pinned logs. A board is possible if all terms can be undone.
+//! At first every node is *filled*, meaning that it must already have its entries. To undo a term,
+//! remove that term's entries, and *empty* each follower whose log is a prefix of the leader's,
+//! because it could have been empty until this term. The leader stays filled, and must have been
+//! able to win against the filled logs. The logs are possible if all terms can be undone.
 //!
-//! If a term has entries on the board, its leader must be the pinned node with the most of them.
-//! Any other term, including those after the board's last, may have had a leader that only
-//! replicated old entries. The search tries each pinned node in that role. Its state is a term and
-//! a set of pinned nodes, so there are at most 29 × 512 states, and it needs no work limit.
+//! If a term has surviving entries, its leader must be the filled node with the most of them.
+//! Any other term, including those after the last entry's, may have had a leader that only
+//! replicated old entries. The search tries each filled node in that role. Its state is a term and
+//! a set of filled nodes, so there are at most 29 × 512 states, and it needs no work limit.
 //!
 //! # Entries that were lost everywhere
 //!
 //! These histories never overwrite an entry. Could a lost entry help? It can only make its holder's
-//! log newer, so that this node wins where no pinned holder of the same old entries would. That
-//! takes more than a minority of nodes that deny their votes, two pinned nodes with those old
-//! entries (or nobody is freed), and the winner itself: at least `n - majority + 4` nodes. A
+//! log newer, so that this node wins where no filled holder of the same old entries would. That
+//! takes more than a minority of nodes that deny their votes, two filled nodes with those old
+//! entries (or nobody is emptied), and the winner itself: at least `n - majority + 4` nodes. A
 //! cluster of up to five nodes doesn't have that many, so the search is complete.
 //!
-//! In a larger cluster, a failed search is repeated with [`Leaders::Boosted`], which gives every
-//! candidate the newest log that lost entries could have given it, at no cost. That covers every
-//! real history, so a second failure proves that the board is impossible. A success proves nothing,
-//! so the board is *undecided*.
+//! In a larger cluster, a failed search is repeated with [`LostEntries::Assumed`], which gives
+//! every candidate the newest log that lost entries could have given it, at no cost. That covers
+//! every real history, so a second failure proves that the logs are impossible. A success proves
+//! nothing, so the logs are *undecided*.
 
 use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
-    Log, Rank, Reign, Square, Term, branch_ends, can_win, common_length, entries_through_term,
-    majority, rank, receive,
+    Log, Rank, Reign, Square, Term, can_win, common_length, entries_through_term, majority,
+    maximal_logs, rank, receive,
 };
 use crate::{MAX_NODES, Naming};
 
@@ -49,11 +49,11 @@ pub enum NoHistory {
     Undecided,
 }
 
-/// The logs that the search allows a candidate to have.
+/// Whether a candidate may owe its votes to entries that were later overwritten on every node.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Leaders {
-    Plain,
-    Boosted,
+enum LostEntries {
+    Ignored,
+    Assumed,
 }
 
 /// A set of nodes, with one bit per node.
@@ -64,11 +64,12 @@ type NodeSet = usize;
 struct Election {
     term: Term,
     leader: usize,
-    freed: NodeSet,
+    receivers: NodeSet,
 }
 
-/// For each set of pinned nodes, the shortest list of later elections that leads back to that set.
-type States = Vec<Option<Vec<Election>>>;
+/// Indexed by the [`NodeSet`] of the nodes that already have their entries. Each item is the
+/// shortest list of later elections that leads from there to the final logs, if there is one.
+type ElectionsByNodeSet = Vec<Option<Vec<Election>>>;
 
 /// How the other logs compare with that of a node that might have led a term.
 #[derive(Clone, Copy)]
@@ -77,8 +78,8 @@ struct Candidate {
     prefixes: NodeSet,
     /// The nodes whose logs were more up to date when the term began.
     newer: NodeSet,
-    /// Like `newer`, but after any boost from [`Leaders::Boosted`].
-    newer_after_boost: NodeSet,
+    /// Like `newer`, but compared with the newest log that lost entries could give the candidate.
+    newer_despite_lost: NodeSet,
 }
 
 /// An election that a candidate would have lost.
@@ -94,9 +95,9 @@ pub(crate) fn find(logs: &[Log], naming: &Naming) -> Result<Vec<Reign>, NoHistor
     }
 
     let can_lost_entries_matter = logs.len() > MAX_COMPLETE_NODES;
-    match search(logs, naming, Leaders::Plain) {
+    match search(logs, naming, LostEntries::Ignored) {
         Ok(elections) => Ok(build_history(logs, &elections)),
-        Err(_) if can_lost_entries_matter && search(logs, naming, Leaders::Boosted).is_ok() => {
+        Err(_) if can_lost_entries_matter && search(logs, naming, LostEntries::Assumed).is_ok() => {
             Err(NoHistory::Undecided)
         }
         Err(contradiction) => Err(NoHistory::Impossible(contradiction)),
@@ -121,16 +122,20 @@ fn has_entries(logs: &[Log], term: Term) -> bool {
 
 /// Returns the shortest list of elections that leads to the logs, latest first. If there is none,
 /// the error explains why the closest attempt fails.
-fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Election>, Contradiction> {
-    // Going backward in time, we start with every node pinned to its log on the board.
+fn search(
+    logs: &[Log],
+    naming: &Naming,
+    lost: LostEntries,
+) -> Result<Vec<Election>, Contradiction> {
+    // Go backward in time, starting from the end, when all nodes have their entries.
     let all_nodes: NodeSet = (1 << logs.len()) - 1;
-    let mut states: States = vec![None; all_nodes + 1];
-    states[all_nodes] = Some(Vec::new());
+    let mut elections_by_set: ElectionsByNodeSet = vec![None; all_nodes + 1];
+    elections_by_set[all_nodes] = Some(Vec::new());
 
-    // Each leader after the board's last term frees a node, so there are fewer of them than nodes.
+    // Each leader after the last entry must fill an empty log, which limits the extra terms.
     for term in (1..=last_term(logs) + logs.len() as Term).rev() {
-        match undo_term(logs, term, leaders, &states) {
-            Ok(earlier_states) => states = earlier_states,
+        match undo_term(logs, term, lost, &elections_by_set) {
+            Ok(before_term) => elections_by_set = before_term,
             Err(defeat) => return Err(explain_defeat(logs, naming, term, defeat)),
         }
     }
@@ -139,32 +144,33 @@ fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Electio
     let cost = |elections: &Vec<Election>| {
         (elections.len(), elections.first().map(|election| election.term))
     };
-    Ok(states.into_iter().flatten().min_by_key(cost).unwrap_or_default())
+    Ok(elections_by_set.into_iter().flatten().min_by_key(cost).unwrap_or_default())
 }
 
-/// Takes one step back in time: computes the states before `term` from the `states` after it. If
-/// the term needs a leader but no node could have won, returns the narrowest defeat.
+/// Takes one step back in time, by trying each possible leader of `term`. Both tables are indexed
+/// by `filled`, a bitmask of the nodes that must already have their entries; the others may still
+/// be empty. If the term needs a leader but no node could have won, returns the narrowest defeat.
 fn undo_term(
     logs: &[Log],
     term: Term,
-    leaders: Leaders,
-    states: &States,
-) -> Result<States, Defeat> {
-    // A term without entries may have had no leader, which leaves every state as it is.
-    let mut earlier_states =
-        if has_entries(logs, term) { vec![None; states.len()] } else { states.clone() };
+    lost: LostEntries,
+    after_term: &ElectionsByNodeSet,
+) -> Result<ElectionsByNodeSet, Defeat> {
+    // A term without entries may have had no leader, in which case nothing changes.
+    let mut before_term =
+        if has_entries(logs, term) { vec![None; after_term.len()] } else { after_term.clone() };
     let mut defeats = Vec::new();
     let candidates: Vec<Candidate> =
-        logs.iter().map(|own| compare_logs(logs, own, term, leaders)).collect();
+        logs.iter().map(|own| compare_logs(logs, own, term, lost)).collect();
 
-    for (pinned, later_elections) in states.iter().enumerate() {
+    for (filled, later_elections) in after_term.iter().enumerate() {
         let Some(later_elections) = later_elections else { continue };
 
-        for leader in nodes_in(possible_leaders(logs, term, pinned)) {
-            match undo_election(logs.len(), pinned, leader, candidates[leader]) {
-                Ok(freed) => {
-                    let election = Election { term, leader, freed };
-                    keep_shorter(&mut earlier_states[pinned & !freed], later_elections, election);
+        for leader in nodes_in(possible_leaders(logs, term, filled)) {
+            match undo_election(logs.len(), filled, leader, candidates[leader]) {
+                Ok(receivers) => {
+                    let election = Election { term, leader, receivers };
+                    keep_shorter(&mut before_term[filled & !receivers], later_elections, election);
                 }
                 Err(defeat) => defeats.push(defeat),
             }
@@ -173,31 +179,31 @@ fn undo_term(
 
     let narrowest_defeat = defeats.into_iter().min_by_key(|defeat| defeat.denied_by.count_ones());
     match narrowest_defeat {
-        Some(defeat) if earlier_states.iter().all(Option::is_none) => Err(defeat),
-        _ => Ok(earlier_states),
+        Some(defeat) if before_term.iter().all(Option::is_none) => Err(defeat),
+        _ => Ok(before_term),
     }
 }
 
-/// Returns the pinned followers that could have received their logs from `leader`. Fails if too
-/// many of the nodes that stay pinned would have denied it their votes.
+/// Returns the followers that could have been empty until `leader` sent them its log. Fails if too
+/// many of the other `filled` nodes, which already had entries, would have denied it their votes.
 fn undo_election(
     node_count: usize,
-    pinned: NodeSet,
+    filled: NodeSet,
     leader: usize,
     candidate: Candidate,
 ) -> Result<NodeSet, Defeat> {
-    let freed = pinned & candidate.prefixes & !(1 << leader);
+    let receivers = filled & candidate.prefixes & !(1 << leader);
 
-    // While all nodes are pinned, none can have a lost entry.
-    let are_all_pinned = pinned.count_ones() as usize == node_count;
-    let newer = if are_all_pinned { candidate.newer } else { candidate.newer_after_boost };
-    let denied_by = pinned & !freed & newer;
+    // If every node already has its final entries, none can hold an entry that is later lost.
+    let are_all_filled = filled.count_ones() as usize == node_count;
+    let newer = if are_all_filled { candidate.newer } else { candidate.newer_despite_lost };
+    let denied_by = filled & !receivers & newer;
 
     let votes = node_count - denied_by.count_ones() as usize;
     if votes < majority(node_count) {
         return Err(Defeat { candidate: leader, denied_by });
     }
-    Ok(freed)
+    Ok(receivers)
 }
 
 /// Stores `later` followed by `election`, unless the known list is at least as short.
@@ -207,28 +213,28 @@ fn keep_shorter(known: &mut Option<Vec<Election>>, later: &[Election], election:
     }
 }
 
-/// The nodes that could have led `term`. If the term has entries, that's the first pinned node with
-/// the most of them.
-fn possible_leaders(logs: &[Log], term: Term, pinned: NodeSet) -> NodeSet {
+/// Which of the `filled` nodes, those that already have their entries, could have led `term`. If
+/// the term has entries, that's only the first node with the most of them.
+fn possible_leaders(logs: &[Log], term: Term, filled: NodeSet) -> NodeSet {
     if !has_entries(logs, term) {
-        return pinned;
+        return filled;
     }
-    let writer = nodes_in(pinned)
+    let writer = nodes_in(filled)
         .min_by_key(|node| std::cmp::Reverse(rank(entries_through_term(&logs[*node], term))));
     writer.map_or(0, |node| 1 << node)
 }
 
 /// Compares every log with `own`, the log of a candidate for `term`.
-fn compare_logs(logs: &[Log], own: &Log, term: Term, leaders: Leaders) -> Candidate {
-    let is_boosted = leaders == Leaders::Boosted && !has_entries(logs, term);
+fn compare_logs(logs: &[Log], own: &Log, term: Term, lost: LostEntries) -> Candidate {
+    let assumes_lost = lost == LostEntries::Assumed && !has_entries(logs, term);
     let newer_than =
         |limit: Rank| nodes_where(logs, |log| rank(entries_through_term(log, term - 1)) > limit);
 
     let prefixes = nodes_where(logs, |log| own.starts_with(entries_through_term(log, term)));
     let newer = newer_than(rank(entries_through_term(own, term - 1)));
-    let newer_after_boost =
-        if is_boosted { newer_than(boosted_rank(logs, own, term)) } else { newer };
-    Candidate { prefixes, newer, newer_after_boost }
+    let newer_despite_lost =
+        if assumes_lost { newer_than(best_possible_rank(logs, own, term)) } else { newer };
+    Candidate { prefixes, newer, newer_despite_lost }
 }
 
 /// Explains why the closest attempt to elect a leader for `term` failed, and marks that leader's
@@ -238,7 +244,6 @@ fn explain_defeat(logs: &[Log], naming: &Naming, term: Term, defeat: Defeat) -> 
     let first_entry = Square { node: defeat.candidate, index: log_at_election.len() };
     let deniers: Vec<usize> = nodes_in(defeat.denied_by).collect();
 
-    // This completes the sentence "However, entries with the terms `1 2` on n3 …".
     let why = "must already have been there, because later leaders couldn't have delivered \
     them all";
     lost_election(logs, naming, first_entry, &deniers, why)
@@ -246,13 +251,13 @@ fn explain_defeat(logs: &[Log], naming: &Naming, term: Term, defeat: Defeat) -> 
 
 /// Returns an upper bound on the rank that a log could have had before `term`, if it consisted of a
 /// prefix of `own` followed by entries that were later lost.
-fn boosted_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
+fn best_possible_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
     let minority = logs.len() - majority(logs.len());
     let mut best_rank = rank(&[]);
     for earlier_term in 1..term {
         let is_newer =
             |node: &usize| rank(entries_through_term(&logs[*node], earlier_term - 1)) > best_rank;
-        let denials = branch_ends(logs, earlier_term).into_iter().filter(is_newer).count();
+        let denials = maximal_logs(logs, earlier_term).into_iter().filter(is_newer).count();
 
         // A node that led a term with no surviving entries could have written some that were lost.
         let may_have_led = !has_entries(logs, earlier_term) && denials <= minority;
@@ -265,8 +270,7 @@ fn boosted_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
     best_rank
 }
 
-/// What should happen in one term of a history.
-struct Plan {
+struct TermPlan {
     term: Term,
     leader: usize,
     /// For each node, how long a prefix of its final log it receives in this term.
@@ -275,17 +279,17 @@ struct Plan {
 
 /// Turns the search's elections, which are listed latest first, into a history.
 fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
-    let mut plans: Vec<Plan> = Vec::new();
-    for Election { term, leader, freed } in elections.iter().rev().copied() {
-        // After the board's last term, there's no reason to skip any terms.
+    let mut plans: Vec<TermPlan> = Vec::new();
+    for Election { term, leader, receivers } in elections.iter().rev().copied() {
+        // After the last term that has entries, there's no reason to skip any terms.
         let next_term = plans.last().map_or(1, |plan| plan.term + 1);
         let term = if term > last_term(logs) { next_term } else { term };
 
         let mut lengths = vec![0; logs.len()];
-        for node in nodes_in(freed).chain([leader]) {
+        for node in nodes_in(receivers).chain([leader]) {
             lengths[node] = entries_through_term(&logs[node], term).len();
         }
-        plans.push(Plan { term, leader, lengths });
+        plans.push(TermPlan { term, leader, lengths });
     }
 
     // The search delivers entries as late as possible, which makes for an unnatural story. In
@@ -300,8 +304,8 @@ fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
 
 /// Gives `node` as much of its final log in `plans[step]` as the later elections allow. Too much
 /// would make it deny a vote that a later leader needs.
-fn deliver_early(logs: &[Log], plans: &mut [Plan], step: usize, node: usize) {
-    let Plan { term, leader, .. } = plans[step];
+fn deliver_early(logs: &[Log], plans: &mut [TermPlan], step: usize, node: usize) {
+    let TermPlan { term, leader, .. } = plans[step];
     let available = common_length(entries_through_term(&logs[leader], term), &logs[node]);
     let required = plans[step].lengths[node];
 
@@ -315,10 +319,10 @@ fn deliver_early(logs: &[Log], plans: &mut [Plan], step: usize, node: usize) {
 }
 
 /// Carries out the plans, starting from empty logs. Returns `None` if a leader can't win.
-fn replay(final_logs: &[Log], plans: &[Plan]) -> Option<Vec<Reign>> {
+fn replay(final_logs: &[Log], plans: &[TermPlan]) -> Option<Vec<Reign>> {
     let mut logs = vec![Log::new(); final_logs.len()];
     let mut reigns = Vec::new();
-    for Plan { term, leader, lengths } in plans {
+    for TermPlan { term, leader, lengths } in plans {
         if !can_win(&logs, *leader) {
             return None;
         }

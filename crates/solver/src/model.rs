@@ -37,7 +37,7 @@ pub fn format_log(log: &[Term]) -> String {
     }
 }
 
-/// Every entry's square and term, row by row.
+/// Every entry's position and term, log by log.
 pub fn squares(logs: &[Log]) -> impl Iterator<Item = (Square, Term)> {
     logs.iter().enumerate().flat_map(|(node, log)| {
         log.iter().enumerate().map(move |(index, term)| (Square { node, index }, *term))
@@ -69,24 +69,22 @@ pub fn receive(log: &mut Log, prefix: &[Term]) {
     }
 }
 
-/// The entries of a log up to and including this term.
 pub(crate) fn entries_through_term(log: &[Term], term: Term) -> &[Term] {
     &log[..log.partition_point(|own| *own <= term)]
 }
 
-/// The length of the prefix that two logs share.
 pub fn common_length(one: &[Term], other: &[Term]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// Views the entries from before `term` as a tree, and returns one node for each leaf. No single
-/// log can contain two leaves, so each needed a different node to store it.
-pub(crate) fn branch_ends(logs: &[Log], term: Term) -> Vec<usize> {
+/// Considering only entries from before `term`, returns one node for each log that no other log
+/// extends. For `1 / 1 2 / 1 3` and term 4, that's the last two. No node can store two such logs.
+pub(crate) fn maximal_logs(logs: &[Log], term: Term) -> Vec<usize> {
     let earlier = |node: usize| entries_through_term(&logs[node], term - 1);
     // Of several equal logs, the first one stands for them all.
-    let covers = |other: usize, node: usize| {
+    let extends = |other: usize, node: usize| {
         earlier(other).starts_with(earlier(node))
             && (other < node || earlier(other).len() > earlier(node).len())
     };
-    (0..logs.len()).filter(|node| !(0..logs.len()).any(|other| covers(other, *node))).collect()
+    (0..logs.len()).filter(|node| !(0..logs.len()).any(|other| extends(other, *node))).collect()
 }

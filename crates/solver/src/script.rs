@@ -38,7 +38,7 @@ pub struct State {
 }
 
 impl State {
-    /// The followers whose logs still have to change during `reign`.
+    /// The followers whose logs still have to change before the end of `reign`'s term.
     pub fn receivers(&self, reign: &Reign) -> Vec<usize> {
         let changes = |node: &usize| *node != reign.leader && self.logs[*node] != reign.logs[*node];
         (0..self.logs.len()).filter(changes).collect()
@@ -135,7 +135,6 @@ impl Writer<'_> {
         self.now.term = last_term;
     }
 
-    /// Writes the script lines that elect the leader of `reign`.
     fn elect(&mut self, reign: &Reign) {
         let candidate = default_node_name(reign.leader);
         self.restart_if_leader(reign.leader);
@@ -218,7 +217,7 @@ impl Writer<'_> {
         }
     }
 
-    /// The nodes whose logs show that a round has reached all of the `followers`.
+    /// Picks the nodes to watch in order to know that new entries have reached all `followers`.
     fn nodes_to_wait_for(
         &self,
         leader: usize,

@@ -1,4 +1,4 @@
-//! Finds a history that fits a goal's logs and marks, or explains why there's none.
+//! Finds a history that fits a goal's logs and its `leader` row, or explains why there's none.
 
 use crate::history::{self, NoHistory};
 use crate::model::{Log, Reign, can_win};
@@ -45,8 +45,7 @@ impl Goal {
         }
     }
 
-    /// Suggests what the user may have meant by an impossible board. Each sentence has a leading
-    /// space.
+    /// Suggests what the user may have meant by impossible logs. Each sentence has a leading space.
     fn suggestions(&self) -> String {
         let Self { logs, naming, .. } = self;
         let is_possible =
@@ -75,20 +74,20 @@ impl Goal {
 }
 
 /// Makes the `marked` node the last leader if it ends with the same log as that leader. Two such
-/// nodes can swap their whole histories without changing the board.
+/// nodes can swap their whole histories without changing the final logs.
 fn prefer_leader(reigns: &mut [Reign], marked: usize) {
     let Some(last) = reigns.last() else { return };
     if last.logs[last.leader] != last.logs[marked] {
         return;
     }
 
-    let other = last.leader;
+    let last_leader = last.leader;
     for reign in reigns {
-        reign.logs.swap(marked, other);
-        if reign.leader == other {
+        reign.logs.swap(marked, last_leader);
+        if reign.leader == last_leader {
             reign.leader = marked;
         } else if reign.leader == marked {
-            reign.leader = other;
+            reign.leader = last_leader;
         }
     }
 }

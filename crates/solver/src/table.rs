@@ -1,4 +1,4 @@
-//! Logs that have been split into rows and squares. A square may still hold any text.
+//! Logs that have been split into rows, with one cell per entry. A cell may still hold any text.
 
 pub struct Table {
     pub rows: Vec<Row>,
@@ -16,7 +16,7 @@ pub struct Row {
     pub label: String,
     pub is_down: bool,
     pub is_leader: bool,
-    /// The text in each square. A gap in the log is an empty string.
+    /// The text of each entry, which should be its term. A gap in the log is an empty string.
     pub cells: Vec<String>,
 }
 
@@ -34,10 +34,10 @@ pub fn default_node_name(node: usize) -> String {
     format!("n{}", node + 1)
 }
 
-/// Writes `rows` as text that reads back as the same squares.
+/// Writes `rows` as text, such as `n1: 1 _ 2 down`, that [`crate::read_table`] can read back.
 pub fn format_rows(rows: &[Row], first_index: usize, separator: &str) -> String {
-    // Unless every row is named, the reader could mistake a word in a first square for a name,
-    // or an unnamed row that counts up for the indexes.
+    // If one row needs a name, name them all. Otherwise, parsing could take the `x` in `x 1` for a
+    // name, or an unnamed `1 2 3` among named rows for the indexes.
     let needs_name = |row: &Row| {
         !row.label.is_empty() || row.cells.iter().any(|cell| cell.contains(char::is_alphabetic))
     };
@@ -49,11 +49,11 @@ pub fn format_rows(rows: &[Row], first_index: usize, separator: &str) -> String 
     }
     for (node, row) in rows.iter().enumerate() {
         let label = if row.label.is_empty() { default_node_name(node) } else { row.label.clone() };
-        let head = if has_names { format!("{label}: ") } else { String::new() };
+        let name_prefix = if has_names { format!("{label}: ") } else { String::new() };
         let cells: Vec<&str> =
             row.cells.iter().map(|cell| if cell.is_empty() { "_" } else { cell }).collect();
         let terms = if cells.is_empty() { "-".to_string() } else { cells.join(" ") };
-        lines.push(format!("{head}{terms}{}", row.marks()));
+        lines.push(format!("{name_prefix}{terms}{}", row.marks()));
     }
     lines.join(separator)
 }

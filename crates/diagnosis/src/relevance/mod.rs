@@ -31,7 +31,7 @@ const MAX_WEIGHT: i32 = 48;
 const FOCUS_BONUS: i32 = 30;
 /// The bonus for an evaluation that marks where code is missing. Missing code can't be ranked, so
 /// its neighbor stands in for it.
-const GAP_BONUS: i32 = 70;
+const MISSING_CODE_BONUS: i32 = 70;
 
 /// The penalty for a condition that nearly every message passes.
 const ROUTINE_PENALTY: i32 = -25;
@@ -51,7 +51,7 @@ pub(super) struct Topics<'s> {
     /// Variable and field names, with their weights.
     names: Vec<(String, i32)>,
     /// The fields that identify the kind of the step's message, such as `type`.
-    tags: Vec<String>,
+    kind_fields: Vec<String>,
     /// The kind of write that was mishandled, which is one of [`COMMANDS`].
     command: Option<&'static str>,
     /// The state field that the step changed wrongly, or failed to change or save.
@@ -80,13 +80,12 @@ pub(super) enum Focus {
 }
 
 impl Focus {
-    /// The bonus or penalty for an evaluation that has the shape that this focus describes.
     fn bonus(self) -> i32 {
         match self {
-            Self::MissingSave | Self::MissingChange | Self::DeniedVote => GAP_BONUS,
+            Self::MissingSave | Self::MissingChange | Self::DeniedVote => MISSING_CODE_BONUS,
             Self::Terms | Self::Tally => FOCUS_BONUS,
             Self::Merge => ROUTINE_PENALTY,
-            Self::TopicsOnly => -GAP_BONUS,
+            Self::TopicsOnly => -MISSING_CODE_BONUS,
         }
     }
 }
@@ -115,7 +114,7 @@ fn mentions_command(site: &Site) -> bool {
     site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()))
 }
 
-/// Whether a site reads more variables than just the node and the message, which suggests that it
+/// Whether code reads more variables than just the node and the message, which suggests that it
 /// uses a computed result. Names without lowercase letters are assumed to be constants.
 fn reads_local_result(site: &Site) -> bool {
     let variables = site.variables.iter().filter(|name| name.contains(char::is_lowercase));
@@ -127,11 +126,11 @@ pub(super) fn last_segment(name: &str) -> String {
 }
 
 impl<'s> Topics<'s> {
-    /// Starts with no topics, so that evaluations are ranked only by their shape and distance.
+    /// Starts with no names to look for, so evaluations are ranked only by shape and distance.
     pub(super) fn new(step: &'s ProgramStep) -> Self {
-        let tags = step.received().map(|(.., message)| step.layout().messages.tags(message));
-        let tags = tags.iter().flatten().map(|name| last_segment(name)).collect();
-        Self { step, tags, names: Vec::new(), command: None, wrong_field: None, focus: None }
+        let paths = step.received().map(|(.., message)| step.layout().messages.tags(message));
+        let kind_fields = paths.iter().flatten().map(|name| last_segment(name)).collect();
+        Self { step, kind_fields, names: Vec::new(), command: None, wrong_field: None, focus: None }
     }
 
     /// Adds a name to look for. If the name was already added, it keeps its first weight.
@@ -164,7 +163,6 @@ impl<'s> Topics<'s> {
         Self { wrong_field: name_of(self.step, field), ..self }
     }
 
-    /// Adds the field that holds the index of the snapshot's last entry.
     fn with_snapshot_index(self, weight: i32) -> Self {
         let name = self.step.layout().memory.name_of_snapshot_index();
         self.with_names(name.as_deref().map(last_segment), weight)
@@ -176,11 +174,11 @@ impl<'s> Topics<'s> {
         self.with_field(StateField::Term, weight).with_names(name, weight)
     }
 
-    /// Adds the message's numeric fields, such as indexes, except for its own term and its tags.
+    /// Adds the message's numeric fields, such as indexes, except for its own term and its kind.
     pub(super) fn with_numbers(self, weight: i32) -> Self {
         let mut names = self.names_in_message(|value| matches!(value, ProgramValue::Number(_)));
         let term = self.name_in_message(MessageField::Term).unwrap_or_else(|| "term".to_owned());
-        names.retain(|name| *name != term && !self.tags.contains(name));
+        names.retain(|name| *name != term && !self.kind_fields.contains(name));
         self.with_names(names, weight)
     }
 
@@ -217,7 +215,7 @@ impl<'s> Topics<'s> {
             .collect()
     }
 
-    /// Adds up the weights of the names and string literals that a site mentions, up to a cap.
+    /// Adds up the weights of the names and string literals in an expression, up to a cap.
     pub(super) fn weight(&self, site: &Site) -> i32 {
         let mentions = |name: &String| {
             site.variables.contains(name) || site.fields.contains(name) || site.keys.contains(name)
@@ -241,9 +239,9 @@ impl<'s> Topics<'s> {
         if evaluation.is_condition() {
             // A constant condition is probably a gap in an exercise that hasn't been filled in.
             if site.variables.is_empty() && site.fields.is_empty() && site.texts.is_empty() {
-                return GAP_BONUS;
+                return MISSING_CODE_BONUS;
             }
-            if self.is_routine(site) {
+            if self.is_routine_check(site) {
                 return ROUTINE_PENALTY;
             }
         }
@@ -272,7 +270,7 @@ impl<'s> Topics<'s> {
             Focus::Terms => {
                 site.compares && self.weight(site) > 0 && site.fields.len() <= MAX_TERM_FIELDS
             }
-            // A tally is a change that leads to the wrong one, such as `votes.add(from)`.
+            // Counting, as in `votes.add(from)`, is a change that leads to the wrong one.
             Focus::Tally => position.is_near && evaluation.changes_anything() && !affects_field,
             // This is the branch that counts the vote, rather than the one that wins the election.
             Focus::DeniedVote => is_taken_branch && !site.controls.is_empty() && !affects_field,
@@ -282,7 +280,7 @@ impl<'s> Topics<'s> {
     }
 
     /// Whether a condition looks like the AppendEntries consistency check: it reads `prevLogIndex`,
-    /// but no primary field.
+    /// but none of the fields that the broken rule is mainly about.
     fn is_consistency_check(&self, site: &Site) -> bool {
         let prev_log_index = self.name_in_message(MessageField::PrevLogIndex);
         prev_log_index.is_some_and(|prev_log_index| site.fields.contains(&prev_log_index))
@@ -291,18 +289,18 @@ impl<'s> Topics<'s> {
 
     /// Whether a condition starts by testing the message's kind, or compares terms when they aren't
     /// a topic. This only applies without a focus, or with `Focus::Merge`.
-    fn is_routine(&self, site: &Site) -> bool {
+    fn is_routine_check(&self, site: &Site) -> bool {
         let term = name_of(self.step, StateField::Term);
         let compares_terms = term.is_some_and(|term| site.fields.contains(&term))
             && site.fields.len() <= MAX_TERM_FIELDS
             && self.weight(site) == 0;
-        let tests_kind = site.fields.first().is_some_and(|first| self.tags.contains(first))
+        let tests_kind = site.fields.first().is_some_and(|first| self.kind_fields.contains(first))
             && !mentions_command(site);
         matches!(self.focus, None | Some(Focus::Merge)) && (compares_terms || tests_kind)
     }
 
-    /// Whether a site changes the wrong field, builds a new value for it, or controls such a
-    /// change. Saving the field doesn't count.
+    /// Whether an evaluation sets the state field that the broken rule is about, such as `votedFor`
+    /// for a second vote, or is a condition around such a change. Saving the field doesn't count.
     pub(super) fn affects_wrong_field(&self, evaluation: &Evaluation) -> bool {
         let Some(name) = &self.wrong_field else { return false };
         (evaluation.sets(name) || evaluation.site.controls.contains(name)) && !evaluation.saves()
@@ -332,10 +330,11 @@ impl<'s> Topics<'s> {
         })
     }
 
-    /// Tags are allowed too, and so are objects on the way to a field, such as `disk`.
+    /// The message's strings are allowed too, and so are objects on the way, such as `disk`.
     fn reads_only_term_or_role(&self, site: &Site) -> bool {
         let is_term_or_role = |name: &String| self.is_term(name) || self.is_role(name);
-        let is_allowed = |name| is_term_or_role(name) || self.is_object(name) || self.is_tag(name);
+        let is_allowed =
+            |name| is_term_or_role(name) || self.is_object(name) || self.is_text_field(name);
         site.fields.iter().any(is_term_or_role) && site.fields.iter().all(is_allowed)
     }
 
@@ -357,7 +356,7 @@ impl<'s> Topics<'s> {
     }
 
     /// Whether the message has a string in the field `name`, which might then identify its kind.
-    fn is_tag(&self, name: &str) -> bool {
+    fn is_text_field(&self, name: &str) -> bool {
         self.message_fields().any(|(own, value)| own == name && value.as_str().is_some())
     }
 
@@ -372,40 +371,41 @@ impl<'s> Topics<'s> {
         evaluation.site.kind == SiteKind::Return && is_boolean
     }
 
-    /// Whether a site only selects the code for a kind of message or timer.
-    pub(super) fn is_dispatch(&self, site: &Site) -> bool {
+    /// Whether an expression only tests the kind of message or timer, as `msg.type === "Vote"`
+    /// does.
+    pub(super) fn only_selects_handler(&self, site: &Site) -> bool {
         // Commands have a `type` too, but testing it is part of the state machine.
         if mentions_command(site) {
             return false;
         }
 
-        let reads_only_tags =
-            !site.fields.is_empty() && site.fields.iter().all(|name| self.is_tag(name));
-        let mentions_tag =
-            site.fields.iter().chain(&site.variables).any(|name| self.tags.contains(name));
-        let can_dispatch = match site.kind {
+        let reads_only_text =
+            !site.fields.is_empty() && site.fields.iter().all(|name| self.is_text_field(name));
+        let mentions_kind =
+            site.fields.iter().chain(&site.variables).any(|name| self.kind_fields.contains(name));
+        let can_select = match site.kind {
             SiteKind::Condition => true,
             // As in `const isFromLeader = m.kind === "append" || …`.
-            SiteKind::Value => reads_only_tags && site.compares,
+            SiteKind::Value => reads_only_text && site.compares,
             // As in `this["on" + msg.type](…)`.
             SiteKind::Action => {
                 let written = [&site.mutates, &site.assigns, &site.keys];
-                mentions_tag && written.iter().all(|names| names.is_empty())
+                mentions_kind && written.iter().all(|names| names.is_empty())
             }
             SiteKind::Return => false,
         };
-        if !can_dispatch {
+        if !can_select {
             return false;
         }
 
-        let tests_single_tag = mentions_tag && site.fields.len() <= 1 && self.weight(site) == 0;
-        reads_only_tags
-            || tests_single_tag
+        let tests_only_kind = mentions_kind && site.fields.len() <= 1 && self.weight(site) == 0;
+        reads_only_text
+            || tests_only_kind
             || self.tests_timer_name(site)
             || self.is_for_other_kind(site)
     }
 
-    /// Whether a site looks like `name === "election"`, which compares each variable with one
+    /// Whether code looks like `name === "election"`, which compares each variable with one
     /// string.
     fn tests_timer_name(&self, site: &Site) -> bool {
         matches!(self.step.event, Event::Timer { .. })
@@ -414,7 +414,7 @@ impl<'s> Topics<'s> {
             && site.variables.len() == site.texts.len()
     }
 
-    /// Whether a site starts by testing for another kind of message than the one received. In that
+    /// Whether code starts by testing for another kind of message than the one received. In that
     /// case, the rest of a condition like `m.type === "Vote" && m.ok` doesn't matter.
     fn is_for_other_kind(&self, site: &Site) -> bool {
         let first_field = self

@@ -17,8 +17,8 @@ pub(super) struct Reading {
     pub(super) logs: Vec<Cells>,
 }
 
-/// Returns `None` unless every entry has a dot. `first_index` comes from a row of indexes, if the
-/// text has one.
+/// Extracts the terms from entries such as `2.3`, or returns `None` unless all have a dot.
+/// `first_index` comes from a row of indexes, if the text has one.
 pub(super) fn read(
     logs: &[Cells],
     first_index: Option<usize>,

@@ -46,29 +46,29 @@ fn leading_time(line: &str) -> Option<&str> {
     })
 }
 
-/// Rejects entries such as `2/1`, which would otherwise be split into two rows. A slash is only
-/// taken to be part of an entry if something else separates the rows.
+/// Rejects entries that are written as pairs, such as `2/1`, which would be split into two rows. It
+/// takes one pair in a named line of a multiline text, or several pairs and several rows.
 pub(super) fn check_slashes(lines: &[&str]) -> Result<(), String> {
-    let has_lines = lines.len() > 1;
+    let is_multiline = lines.len() > 1;
     let rows = parse_with_slashes(lines);
 
-    // `1 1 2/1 1` is two logs, because it has plain terms too. But `S1: 1 1/2` is one node's line.
+    // Ignore the `2/1` in `1 1 2/1 1`, an unnamed row with plain terms, because that is two logs.
     let mut pairs = Vec::new();
-    let mut is_in_named_line = false;
+    let mut has_pair_in_named_line = false;
     for row in &rows {
         let cells = row.cells();
-        let is_named_line = has_lines && is_usual_name(&row.label);
+        let is_named_line = is_multiline && is_usual_name(&row.label);
         if is_named_line && cells.iter().any(|cell| is_pair(cell)) {
-            is_in_named_line = true;
+            has_pair_in_named_line = true;
         }
         if is_named_line || !cells.iter().any(|cell| is_number(cell)) {
             pairs.extend(cells.into_iter().filter(|cell| is_pair(cell)));
         }
     }
 
-    let is_consistent_style = pairs.len() > 1 && rows.len() > 1;
+    let has_several_pairs_and_rows = pairs.len() > 1 && rows.len() > 1;
     match pairs.first() {
-        Some(pair) if is_in_named_line || is_consistent_style => Err(format!(
+        Some(pair) if has_pair_in_named_line || has_several_pairs_and_rows => Err(format!(
             "`{pair}` looks like one entry with two values, but `/` separates nodes. Enter only \
              each entry's term, such as `S1: 1 1 2`."
         )),
@@ -131,7 +131,7 @@ pub(super) fn check_rows(rows: &[ParsedRow]) -> Result<(), String> {
     }
 }
 
-/// Rejects a repeated name, which may belong to a second board, and an unnamed row among named
+/// Rejects a repeated name, which may belong to a later moment, and an unnamed row among named
 /// ones, which may be a wrapped line.
 pub(super) fn check_names(rows: &[ParsedRow]) -> Result<(), String> {
     for (position, row) in rows.iter().enumerate() {
@@ -182,10 +182,10 @@ fn is_node_id(word: &str) -> bool {
 
 /// Whether a row is labeled with several nodes, as in `S1, S2:`, `A and B:`, or `Servers 3-5:`.
 fn names_several_nodes(row: &ParsedRow) -> bool {
-    let head = row.line.text.split([':', '=', '(', '[']).next().unwrap_or_default();
-    let ids: Vec<&str> = words(head).into_iter().filter(|word| is_node_id(word)).collect();
+    let name = row.line.text.split([':', '=', '(', '[']).next().unwrap_or_default();
+    let ids: Vec<&str> = words(name).into_iter().filter(|word| is_node_id(word)).collect();
     let has_digits = |id: &str| id.contains(|c: char| c.is_ascii_digit());
     let is_joined =
-        [",", "-", "–", "|", "+", "..", " and ", " to "].iter().any(|sign| head.contains(sign));
+        [",", "-", "–", "|", "+", "..", " and ", " to "].iter().any(|sign| name.contains(sign));
     row.has_colon && is_joined && ids.len() > 1 && has_digits(ids[0]) == has_digits(ids[1])
 }

@@ -88,10 +88,10 @@ fn remove_blank_lines(lines: &mut Vec<String>) {
 /// below it. That lets the reader recognize the row as a header.
 fn name_empty_corner(lines: &mut [String]) {
     let mut rows = lines.iter_mut().filter(|line| line.contains('\t') && !line.trim().is_empty());
-    let Some(head) = rows.next().filter(|head| head.starts_with('\t')) else { return };
-    let is_corner = rows.next().is_some_and(|row| !row.starts_with('\t'));
-    if is_corner && counts_from(&words(head)).is_some() {
-        head.insert_str(0, "node");
+    let Some(header) = rows.next().filter(|header| header.starts_with('\t')) else { return };
+    let has_name_below = rows.next().is_some_and(|row| !row.starts_with('\t'));
+    if has_name_below && counts_from(&words(header)).is_some() {
+        header.insert_str(0, "node");
     }
 }
 
@@ -152,8 +152,8 @@ fn normalize_separators(text: &str, is_multiline: bool) -> String {
     let mut text = text.replace('→', if follows_name { ":" } else { " " });
 
     // In a table, semicolons separate columns rather than rows.
-    let is_cell = |part: &str| count_numbers(part) <= 1;
-    if is_multiline && text.matches(':').count() <= 1 && text.split(';').all(is_cell) {
+    let fits_one_cell = |part: &str| count_numbers(part) <= 1;
+    if is_multiline && text.matches(':').count() <= 1 && text.split(';').all(fits_one_cell) {
         text = text.replace(';', "|");
     }
 
@@ -165,7 +165,7 @@ fn normalize_separators(text: &str, is_multiline: bool) -> String {
 }
 
 /// Removes a leading bullet. A dash only counts as one before a name, because otherwise it stands
-/// for an empty square.
+/// for a gap in the log.
 fn without_bullet(line: &str) -> &str {
     let is_name = |word: &str| {
         word.starts_with(char::is_alphabetic) && is_usual_name(word) && term_digits(word).is_none()
@@ -177,11 +177,10 @@ fn without_bullet(line: &str) -> &str {
 
     let first_row_has_colon = rest.split('/').next().is_some_and(|row| row.contains(':'));
     let starts_with_name = rest.split_once(' ').is_some_and(|(first, _)| is_name(first));
-    let is_empty_square = line.starts_with('-') && !first_row_has_colon && !starts_with_name;
-    if is_empty_square { line } else { rest }
+    let is_gap = line.starts_with('-') && !first_row_has_colon && !starts_with_name;
+    if is_gap { line } else { rest }
 }
 
-/// Splits a line into its text and its trailing comment, which may be empty.
 fn split_comment(line: &str, is_multiline: bool) -> (&str, &str) {
     let splits = COMMENTS.iter().filter_map(|mark| line.split_once(mark));
     let is_comment = |(before, after): &(&str, &str)| {

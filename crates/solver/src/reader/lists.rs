@@ -12,13 +12,13 @@ pub(super) fn with_square_brackets(line: &str) -> String {
     };
 
     // `<<1, 2>, <1>>` has single brackets, and `<<<<1, 2>>, <<1>>>>` has double ones.
-    let halved = tuple.replace("<<", "[").replace(">>", "]");
-    let square = if halved.contains(['<', '>']) {
+    let doubles_replaced = tuple.replace("<<", "[").replace(">>", "]");
+    let bracketed = if doubles_replaced.contains(['<', '>']) {
         tuple.replace('<', "[").replace('>', "]")
     } else {
-        halved
+        doubles_replaced
     };
-    format!("{}{square}{}", &line[..start], &line[end + 1..])
+    format!("{}{bracketed}{}", &line[..start], &line[end + 1..])
 }
 
 /// Turns `[[1 2] [1]]` into `[1 2] / [1]`. If other lines are lists too, each line is a log and its

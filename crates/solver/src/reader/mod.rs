@@ -31,7 +31,7 @@ use self::vocabulary::{
 use crate::model::Term;
 use crate::{MAX_ENTRIES, MAX_NODES, MAX_TERM, Row, Table};
 
-/// Ten times the largest board, written with names and commas.
+/// Ten times the largest valid input, written with names and commas.
 const MAX_TEXT_BYTES: usize = 8_000;
 
 /// How many skipped texts are listed, and how much of each.
@@ -43,7 +43,7 @@ const DIFFERENT_INDEXES: &str =
 const UNCLEAR_LISTS: &str = "One row contains several lists, so it's unclear which numbers are the \
     terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.";
 
-/// Splits `text` into squares. Returns an error message if the text as a whole can't be read.
+/// Splits `text` into logs and entries. Returns an error if the text as a whole can't be read.
 pub fn read_table(text: &str) -> Result<Table, String> {
     let reader = read(text)?;
     doubts::check_names(&reader.rows)?;
@@ -108,7 +108,7 @@ impl Reader {
 
     /// Removes table headers and rows that are labeled as indexes, and records the first index.
     fn take_headings(&mut self) -> Result<(), &'static str> {
-        let has_one_node_word =
+        let only_one_row_says_node =
             self.rows.iter().filter(|row| mentions(&row.label, NODES)).count() == 1;
         let mut has_column_of_names = false;
 
@@ -119,11 +119,11 @@ impl Reader {
                 doubts::check_columns(&heading.words, heading.has_columns())?;
             }
 
-            let has_corner = heading.starts_with_corner(has_one_node_word);
-            let is_table_header = is_above_logs && (has_corner || heading.is_marked_up());
+            let has_name_heading = heading.starts_with_name_heading(only_one_row_says_node);
+            let is_table_header = is_above_logs && (has_name_heading || heading.is_marked_up());
             if is_table_header || heading.is_labeled_as_indexes() {
                 // The first column has names under `Server | 1 | 2`, but not under `Log | 1 | 2`.
-                if has_corner && heading.has_columns() && !is_in("log", heading.words[0]) {
+                if has_name_heading && heading.has_columns() && !is_in("log", heading.words[0]) {
                     has_column_of_names = true;
                 }
                 self.take_indexes(&row.line.text, &heading.numbers)?;
@@ -180,7 +180,7 @@ impl Reader {
     /// Removes titles, and any lines before the first log or after the last. Other odd lines
     /// between logs are kept, because they're more likely to be mistakes that should be reported.
     fn skip_titles(&mut self) {
-        let is_node = self.rows_of_nodes();
+        let is_node = self.which_rows_are_logs();
         let Some(first) = is_node.iter().position(|is_node| *is_node) else { return };
         let last = is_node.iter().rposition(|is_node| *is_node).unwrap_or(first);
 
@@ -199,9 +199,9 @@ impl Reader {
         }
     }
 
-    /// For each row, whether it's a node's log. `Aufgabe 3` and `Gegeben:` could be logs, but they
-    /// don't count if they have their own line and don't resemble the other rows.
-    fn rows_of_nodes(&self) -> Vec<bool> {
+    /// `Aufgabe 3` and `Gegeben:` could be logs, but they count as titles if they have their own
+    /// line and don't resemble the other rows.
+    fn which_rows_are_logs(&self) -> Vec<bool> {
         let is_usual = |row: &ParsedRow| row.label.is_empty() || is_usual_name(&row.label);
         let logs = || self.rows.iter().filter(|row| is_log(row));
         let others_have_usual_names = logs().filter(|row| is_usual(row)).count() > 1;
@@ -355,7 +355,7 @@ impl Reader {
         }
     }
 
-    /// Returns each row's left halves and right halves, or `None` unless every entry is a pair.
+    /// Splits `(1,5) (2,6)` into `1 2` and `5 6` for each row, or returns `None` for a non-pair.
     fn split_pairs(&self) -> Option<(Vec<Cells>, Vec<Cells>)> {
         let halves = |item: &Item| match item {
             Item::List(pair) if pair.len() == 2 => Some((pair[0].clone(), pair[1].clone())),
@@ -383,7 +383,7 @@ impl Reader {
         }
     }
 
-    /// Returns the rows without their notes and trailing gaps.
+    /// Builds the table, dropping empty cells at the end of a row and listing remarks as skipped.
     fn finish(mut self) -> Table {
         let mut rows = Vec::new();
         for row in std::mem::take(&mut self.rows) {
@@ -422,15 +422,15 @@ impl<'r> Heading<'r> {
         self.row.line.text.contains(Self::COLUMN_SEPARATORS) && !is_sentence
     }
 
-    /// Whether a word such as `Server` is the table's top left corner. In `Server 1 2 3`, it could
-    /// also start the name `Server 1`, so it counts only if no other row has such a word.
-    fn starts_with_corner(&self, is_only_node_word: bool) -> bool {
+    /// Whether the first word, such as `Server`, heads the column of names. In `Server 1 2 3`, it
+    /// could also start the name `Server 1`, so it counts only if no other row has such a word.
+    fn starts_with_name_heading(&self, only_one_row_says_node: bool) -> bool {
         if self.row.has_colon || !self.words.first().is_some_and(|word| is_name_heading(word)) {
             return false;
         }
         let mut columns = self.row.line.text.trim_start_matches('|').split(Self::COLUMN_SEPARATORS);
         let has_own_column = words(columns.next().unwrap_or_default()).len() == 1;
-        has_own_column || (is_only_node_word && counts_from(&self.numbers).is_some())
+        has_own_column || (only_one_row_says_node && counts_from(&self.numbers).is_some())
     }
 
     /// As in `log index: 1 2 3`.
@@ -451,7 +451,7 @@ fn is_name_heading(word: &str) -> bool {
     is_in(NODES, word) || is_in("name", word)
 }
 
-/// If the row's first square is a number, removes it and names the row `word` plus that number.
+/// If the row's first entry is a number, removes it and names the row `word` plus that number.
 fn move_number_to_label(row: &mut ParsedRow, word: &str) {
     if let Some(Item::Cell(number)) = row.items.first()
         && is_number(number)

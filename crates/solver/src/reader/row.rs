@@ -1,7 +1,7 @@
-//! Parses the text of one row into its name, its marks, and its entries.
+//! Parses the text of one row into its name, its status, and its entries.
 //!
-//! In `Server 2 (down): 1 [1, 2] (stale)`, the *tokens* are the words and the *groups* in brackets.
-//! `Server 2` is the *label*, `down` is a *mark*, `1` and `[1, 2]` are *items*, and `(stale)` is a
+//! In `Server 2 (down): 1 [1, 2] (stale)`, the *tokens* are the words and the bracketed parts.
+//! `Server 2` is the *label*, `down` is a status, `1` and `[1, 2]` are *items*, and `(stale)` is a
 //! *note*, which is reported as ignored.
 
 use super::lines::Line;
@@ -20,7 +20,7 @@ pub(super) type Cells = Vec<String>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Item {
-    /// The text in one square. It's a term, an empty string for a gap, or a mistake.
+    /// The text of one entry. It's a term, an empty string for a gap, or a mistake.
     Cell(String),
     /// Values in brackets. `[1, 1, 2]` is a log, but `(3, 2)` could also be a single entry,
     /// depending on the other rows.
@@ -61,10 +61,11 @@ impl ParsedRow {
         }
         while items.pop_if(|item| *item == Item::Cell(String::new())).is_some() {}
 
-        // Notes are reported as ignored, so leave out those that only contain marks such as `down`.
-        notes.extend(name.iter().skip(1).filter(|token| is_group(token)).map(ToString::to_string));
+        // Notes are reported as ignored, so leave out those that only give a role or say `down`.
+        notes
+            .extend(name.iter().skip(1).filter(|part| is_bracketed(part)).map(ToString::to_string));
         notes.push(line.comment.clone());
-        notes.retain(|note| words(note).iter().any(|word| !is_mark(word)));
+        notes.retain(|note| words(note).iter().any(|word| !is_role_or_down(word)));
 
         Self { label: label(&name), has_colon, items, notes, line }
     }
@@ -115,8 +116,8 @@ impl ParsedRow {
         }
     }
 
-    /// Whether the row is marked with one of the words in `list`. Only the start of a remark
-    /// counts, because one such as `(behind the leader)` refers to another node.
+    /// Whether a word or remark in the row starts with one of the words in `list`. Only the start
+    /// counts, because a remark such as `(behind the leader)` refers to another node.
     fn is_marked(&self, list: &str) -> bool {
         let begins_with_mark = |remark: &str| {
             let first =
@@ -149,7 +150,7 @@ impl ParsedRow {
 fn remove_descriptions(tokens: &mut Vec<&str>) {
     if let [word, list, ..] = tokens[..]
         && is_in("terms log entries", word)
-        && is_group(list)
+        && is_bracketed(list)
     {
         tokens.remove(0);
     }
@@ -164,12 +165,11 @@ fn remove_descriptions(tokens: &mut Vec<&str>) {
     tokens.retain(|token| !is_in(ROLES, token));
 }
 
-fn is_mark(word: &str) -> bool {
+fn is_role_or_down(word: &str) -> bool {
     is_in(DOWN, word) || is_in(ROLES, word)
 }
 
-/// Whether a token is a group, which is a pair of brackets with its contents.
-fn is_group(token: &str) -> bool {
+fn is_bracketed(token: &str) -> bool {
     token.starts_with(OPENING)
 }
 
@@ -181,9 +181,9 @@ fn is_only_terms(token: &str) -> bool {
     !token.is_empty() && words(token).iter().all(|word| term_digits(word).is_some())
 }
 
-/// The length of the group that `text` starts with, including its brackets. Returns `None` if there
-/// is none, or if it contains another group.
-fn group_length(text: &str) -> Option<usize> {
+/// If `text` starts with a bracket, the length through the closing one, such as 5 for `[1 2] 3`.
+/// Returns `None` if that contains another opening bracket.
+fn bracketed_length(text: &str) -> Option<usize> {
     let rest = text.strip_prefix(OPENING)?;
     let end = rest.find(CLOSING)?;
     (!rest[..end].contains(OPENING)).then_some(end + 2)
@@ -193,11 +193,11 @@ fn group_length(text: &str) -> Option<usize> {
 /// terms come before it, as in `S1 1 2 commit=1`.
 fn split_at_colon(text: &str) -> Option<(&str, &str)> {
     let mut colons = text.match_indices([':', '=']).map(|(at, _)| at);
-    let at = colons.find(|at| !is_inside_group(text, *at))?;
+    let at = colons.find(|at| !is_inside_brackets(text, *at))?;
 
     let mut name = tokens(&text[..at]);
-    let has_list = name.iter().skip(1).any(|token| is_group(token) && is_only_terms(token));
-    name.retain(|token| !is_group(token) && !is_mark(token));
+    let has_list = name.iter().skip(1).any(|token| is_bracketed(token) && is_only_terms(token));
+    name.retain(|token| !is_bracketed(token) && !is_role_or_down(token));
 
     // A number is part of the name if it's the last word, or follows a word such as `Server`.
     name.pop();
@@ -210,13 +210,13 @@ fn split_at_colon(text: &str) -> Option<(&str, &str)> {
     Some((&text[..at], &text[at + 1..]))
 }
 
-fn is_inside_group(text: &str, at: usize) -> bool {
+fn is_inside_brackets(text: &str, at: usize) -> bool {
     let Some(start) = text[..at].rfind(OPENING) else { return false };
-    group_length(&text[start..]).is_some_and(|length| start + length > at)
+    bracketed_length(&text[start..]).is_some_and(|length| start + length > at)
 }
 
-/// Splits `text` into words and innermost groups. If commas, tabs, or bars divide it into columns
-/// of one token each, an empty column becomes an empty token.
+/// Splits `S1 (down) [1 2]` into `S1`, `(down)`, and `[1 2]`. If commas, tabs, or bars divide
+/// `text` into columns of one token each, an empty column becomes an empty token.
 fn tokens(text: &str) -> Vec<&str> {
     let separators: &[char] = if text.contains(',') { &[','] } else { &['\t', '|'] };
     let ends_word = |c: char| c.is_whitespace() || ",|([{]}".contains(c);
@@ -228,7 +228,7 @@ fn tokens(text: &str) -> Vec<&str> {
         // A closing parenthesis can end a name such as `a)`, but it can't start a token.
         let token_length = match first {
             ')' => 0,
-            _ => group_length(rest).or(rest.find(ends_word)).unwrap_or(rest.len()),
+            _ => bracketed_length(rest).or(rest.find(ends_word)).unwrap_or(rest.len()),
         };
         if token_length > 0 {
             current_column.push(&rest[..token_length]);
@@ -251,7 +251,7 @@ fn tokens(text: &str) -> Vec<&str> {
 /// `Server 1`.
 fn name_length(tokens: &[&str]) -> usize {
     match tokens {
-        [first, second, ..] if is_in(NODES, without_brackets(first)) && !is_group(second) => 2,
+        [first, second, ..] if is_in(NODES, without_brackets(first)) && !is_bracketed(second) => 2,
         [first, rest @ ..] if is_name(first, rest.first().copied()) => 1,
         _ => 0,
     }
@@ -260,7 +260,7 @@ fn name_length(tokens: &[&str]) -> usize {
 /// Whether a row's first token is a name rather than an entry, given the token that follows it.
 fn is_name(token: &str, next: Option<&str>) -> bool {
     let word = without_brackets(token);
-    let is_list = is_group(token) && words(word).len() != 1;
+    let is_list = is_bracketed(token) && words(word).len() != 1;
     if is_list || is_in(BLANKS, word) {
         return false;
     }
@@ -282,7 +282,7 @@ fn is_name(token: &str, next: Option<&str>) -> bool {
 /// `node 2`.
 fn label(tokens: &[&str]) -> String {
     let Some(first) = tokens.first() else { return String::new() };
-    let others = tokens[1..].iter().filter(|token| !is_group(token) && !is_in("log", token));
+    let others = tokens[1..].iter().filter(|token| !is_bracketed(token) && !is_in("log", token));
     let mut parts: Vec<&str> =
         [first].into_iter().chain(others).flat_map(|token| words(token)).collect();
     parts.retain(|word| !is_in(DOWN, word));
@@ -304,7 +304,7 @@ fn shortened(word: &str) -> String {
     word.chars().take(MAX_WORD_CHARS).collect::<String>().trim().to_string()
 }
 
-/// The text to put in a square for `word`. For example, `T3` becomes `3`, and `-` becomes empty.
+/// Normalizes one entry's text. For example, `T3` becomes `3`, and `-` becomes empty.
 fn cell(word: &str) -> String {
     if is_in(BLANKS, word) { String::new() } else { shortened(term_digits(word).unwrap_or(word)) }
 }
@@ -313,7 +313,7 @@ fn cell(word: &str) -> String {
 /// that also has plain terms.
 fn parse_item(token: &str, has_plain_terms: bool) -> Option<Item> {
     let text = without_brackets(token);
-    if !is_group(token) {
+    if !is_bracketed(token) {
         return Some(Item::Cell(cell(term_before_command(text).unwrap_or(text))));
     }
 
@@ -322,12 +322,12 @@ fn parse_item(token: &str, has_plain_terms: bool) -> Option<Item> {
     if words.iter().all(|word| term_digits(word).is_some() || is_in(BLANKS, word)) {
         return Some(list);
     }
-    let is_about_role = words.iter().any(|word| is_mark(word)) && !is_number(words[0]);
+    let is_about_role = words.iter().any(|word| is_role_or_down(word)) && !is_number(words[0]);
     if is_about_role {
         return None;
     }
 
-    // The group also contains words, so it may be a single entry, such as `(2, x)` or `{term 2}`.
+    // The brackets also contain words, so this may be one entry, such as `(2, x)` or `{term 2}`.
     let bare_terms: Vec<&str> =
         text.split(',').filter_map(|field| term_digits(field.trim())).collect();
     let labeled_term = words.windows(2).find(|pair| is_in("term", pair[0])).map(|pair| pair[1]);
