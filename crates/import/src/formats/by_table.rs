@@ -14,7 +14,7 @@ use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use super::table_facts::FactBuilder;
 use super::unlabeled_groups::{
-    MAX_SHORT_ID_LEN, has_shared_id, host_or_container, uncheck_mixed_writers,
+    MAX_SHORT_ID_LEN, has_shared_id, host_or_container, skip_checks_for_reused_ids,
 };
 use crate::LogFile;
 use crate::line_notes::LineCorrection;
@@ -79,7 +79,7 @@ pub(super) fn read_etcd<'a>(
             Some(Group::OfProcess(process))
         });
     } else {
-        uncheck_mixed_writers(logs);
+        skip_checks_for_reused_ids(logs);
     }
 }
 

@@ -41,7 +41,7 @@ struct Neighbor<'a> {
     writer: NameId,
     /// Whether its node is the only one in the source since the time last jumped back. Such a jump
     /// is where the next log starts in a concatenated file.
-    has_source_to_itself: bool,
+    is_only_node_in_log: bool,
 }
 
 impl Neighbor<'_> {
@@ -62,18 +62,17 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         return;
     }
 
-    let sources = neighbors_by_source(logs);
-    let last_time = sources.values().flatten().filter_map(|neighbor| neighbor.at).max();
+    let by_source = neighbors_by_source(logs);
+    let last_time = by_source.values().flatten().filter_map(|neighbor| neighbor.at).max();
     let after_all_lines = last_time.map(|at| at.saturating_add(SECOND));
-    let single_node_sources = single_node_sources(&sources);
-    // For each source, how many of its statements came before its latest fatal line.
-    let mut last_crashes = BTreeMap::new();
+    let single_node_sources = single_node_sources(&by_source);
+    let mut count_at_crash = BTreeMap::new();
     let mut insertions = Insertions::new();
 
     for &(source_line, ref line) in &fatal_lines {
         let source = Source::new(source_line, line.process.as_deref());
         // A journal also has the crashes of unrelated programs.
-        let Some(neighbors) = sources.get(&source) else { continue };
+        let Some(neighbors) = by_source.get(&source) else { continue };
 
         let (earlier, later) = split_at_line(neighbors, source_line, logs);
         let neighbor = match earlier.last() {
@@ -89,7 +88,8 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         logs.mark_understood(source_line);
 
         // The runtime and systemd repeat what the logger has said about the same crash.
-        let since_last_crash = last_crashes.insert(source, earlier.len()).map(|at| &earlier[at..]);
+        let since_last_crash =
+            count_at_crash.insert(source, earlier.len()).map(|at| &earlier[at..]);
         let is_same_crash = since_last_crash.is_some_and(|statements| {
             statements.iter().all(|statement| statement.source_line.line == source_line.line)
         });
@@ -117,7 +117,7 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
     insert(insertions, logs);
 }
 
-/// The sources whose statements all come from one node.
+/// The combinations of file, host, and process whose statements all come from one node.
 fn single_node_sources<'s, 'a>(
     sources: &'s BTreeMap<Source<'a>, Vec<Neighbor<'a>>>,
 ) -> BTreeSet<&'s Source<'a>> {
@@ -139,14 +139,14 @@ fn split_at_line<'n, 'a>(
     neighbors.split_at(neighbors.partition_point(is_earlier))
 }
 
-/// Lists the statements of each source, oldest first.
+/// Groups the statements by their file, host, and process, oldest first.
 fn neighbors_by_source<'a>(logs: &ParsedLogs<'a>) -> BTreeMap<Source<'a>, Vec<Neighbor<'a>>> {
     let mut sources = BTreeMap::<_, Vec<_>>::new();
     for (run, Run { statements, .. }) in logs.runs.iter().enumerate() {
         for (index, statement) in statements.iter().enumerate() {
             let Statement { source_line, at, writer, .. } = *statement;
             let neighbor =
-                Neighbor { source_line, at, run, index, writer, has_source_to_itself: true };
+                Neighbor { source_line, at, run, index, writer, is_only_node_in_log: true };
             sources
                 .entry(Source::new(source_line, process_name(source_line.text)))
                 .or_default()
@@ -157,12 +157,12 @@ fn neighbors_by_source<'a>(logs: &ParsedLogs<'a>) -> BTreeMap<Source<'a>, Vec<Ne
     for neighbors in sources.values_mut() {
         neighbors.sort_by_key(|neighbor| logs.chronological_rank(neighbor.source_line));
 
-        // A node has its source to itself from the start of a log until another node appears.
+        // A log has only one node until a second appears. A jump back in time starts a new log.
         for index in 1..neighbors.len() {
             let previous = &neighbors[index - 1];
             let current = &neighbors[index];
-            neighbors[index].has_source_to_itself = jumps_back(previous.at, current.at)
-                || (previous.has_source_to_itself && previous.has_same_node(current));
+            neighbors[index].is_only_node_in_log = jumps_back(previous.at, current.at)
+                || (previous.is_only_node_in_log && previous.has_same_node(current));
         }
     }
     sources
@@ -172,7 +172,7 @@ fn neighbors_by_source<'a>(logs: &ParsedLogs<'a>) -> BTreeMap<Source<'a>, Vec<Ne
 fn is_same_writer(previous: &Neighbor<'_>, source_line: SourceLine<'_>, line: &FatalLine) -> bool {
     let starts_another_log = matches!(line.author, Author::Logger)
         && jumps_back(previous.at, timestamp::from_line(source_line.text));
-    previous.has_source_to_itself && !starts_another_log
+    previous.is_only_node_in_log && !starts_another_log
 }
 
 /// Returns the time of a fatal line by its node's clock, or `None` if the line has no time.
@@ -197,7 +197,6 @@ fn time_of(
     Some(restart.map_or(at, |restart| at.min(restart)))
 }
 
-/// Rebuilds each run's statements with the insertions in their places.
 fn insert<'a>(mut insertions: Insertions<'a>, logs: &mut ParsedLogs<'a>) {
     for (number, run) in logs.runs.iter_mut().enumerate() {
         let mut added_before = |index| insertions.remove(&(number, index)).unwrap_or_default();

@@ -85,7 +85,6 @@ impl Identities {
         (identities, sources)
     }
 
-    /// Treats an ID and an address as the same node whenever a line pairs them.
     fn link_ids_to_addresses(&mut self, records: &[Record<'_>]) {
         for record in records {
             for server in servers(&record.text).chain(server_in_fields(record)) {
@@ -112,16 +111,16 @@ impl Identities {
         }
     }
 
-    /// Returns a writer's own address if the writer is a member but that address isn't listed.
-    /// Members may be listed by host name, or by the addresses that they had before a restart.
+    /// Returns the address that a log's author gives as its own, if it's a member but the member
+    /// list lacks that address. The list may use host names, or addresses from before a restart.
     fn unlisted_address<'a>(&self, clues: &'a Clues) -> Option<&'a String> {
         let address = only_item(clues.own_addresses.iter())?;
         let is_member = (clues.lists_members && !clues.is_outsider) || clues.own_names.len() > 1;
         (is_member && !self.addresses.contains_key(address)).then_some(address)
     }
 
-    /// Matches each unlisted address to a member, using the writer's vote for itself, its host or
-    /// pod name, or elimination. Returns whether it matched any.
+    /// Matches each node whose own address isn't in the member list to a listed member, by its vote
+    /// for itself, its host or pod name, or elimination. Returns whether it matched any.
     fn link_unlisted_addresses(&mut self, all_clues: &[Clues]) -> bool {
         let members: BTreeSet<String> = self.addresses.values().cloned().collect();
         let mut taken: BTreeSet<&String> =
@@ -148,7 +147,7 @@ impl Identities {
         self.addresses.len() > count_before
     }
 
-    /// Returns the only member whose ID or host name is a source's `label`.
+    /// Returns the only member whose ID or host name is `label`, a log's container, host, or file.
     fn member_with_label<'m>(
         &self,
         label: &str,
@@ -159,7 +158,8 @@ impl Identities {
         }))
     }
 
-    /// Identifies each writer that never names itself as the only member that it could be.
+    /// Names the author of a log that never names itself. If the members are A, B, and C, and the
+    /// log mentions B and C as peers, then A wrote it.
     fn name_writers_by_elimination(&mut self, all_clues: &[Clues]) {
         let members: BTreeSet<&String> = self.addresses.values().collect();
         if !lists_every_writer(all_clues, members.len()) || members.len() > MAX_NODES {
@@ -184,7 +184,7 @@ impl Identities {
         for _ in 0..members.len() {
             let taken = self.writers.iter().flatten().cloned().collect();
             for (writer, clues) in self.writers.iter_mut().zip(all_clues) {
-                let needs_name = writer.is_none() && is_nameless(clues) && !clues.is_section;
+                let needs_name = writer.is_none() && is_nameless(clues) && !clues.has_heading;
                 if needs_name && let Some(member) = only_possible_member(clues, &taken) {
                     *writer = Some(member);
                     break;
@@ -230,7 +230,7 @@ impl Identities {
         }
 
         let is_nameless = self.writers[source].is_none() && clues.own_names.is_empty();
-        if !is_nameless || clues.is_section {
+        if !is_nameless || clues.has_heading {
             return None;
         }
         let label = self.writers[source].insert(clues.label.clone());
@@ -289,7 +289,7 @@ impl Identities {
         }
     }
 
-    /// Makes each writer's host name and label stand for it, since they may be used as its ID.
+    /// Lets a node's host, container, or file name refer to it, since that may be used as its ID.
     fn add_host_aliases(&mut self, all_clues: &[Clues]) {
         for (writer, clues) in self.writers.iter().zip(all_clues) {
             let Some(writer) = writer.as_ref().filter(|writer| **writer != clues.label) else {
@@ -381,8 +381,8 @@ fn requires_step_down(record: &Record<'_>) -> bool {
     }
 }
 
-/// Whether the logs list their members, and there are enough of those to go around. Otherwise,
-/// elimination could name a member for a writer that isn't one.
+/// Whether the logs include a member list with at least as many members as there are hosts or
+/// files. Otherwise, elimination could match a log to a member that didn't write it.
 fn lists_every_writer(all_clues: &[Clues], member_count: usize) -> bool {
     let node_sources = all_clues.iter().filter(|clues| clues.is_node);
     let labels: BTreeSet<&String> = node_sources.map(|clues| &clues.label).collect();

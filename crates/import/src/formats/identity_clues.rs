@@ -71,7 +71,7 @@ pub(super) struct Clues {
     /// Whether the writer says that it isn't a member.
     pub(super) is_outsider: bool,
     /// Whether a heading separates it from other lines, in a file where nodes name themselves.
-    pub(super) is_section: bool,
+    pub(super) has_heading: bool,
     /// The time of the last line that only a leader writes.
     last_led_at: Option<u64>,
     /// The leaders that the writer names while it's acting as the leader itself.
@@ -120,7 +120,7 @@ impl Clues {
         }
     }
 
-    /// Adds the clues in one line, using `identities` to resolve the names in it.
+    /// Records what one line reveals about its author, such as its address and its peers.
     fn add(&mut self, record: &Record<'_>, identities: &Identities) {
         let resolve = |name: &str| identities.resolve_node(name).map(str::to_string);
 
@@ -170,7 +170,8 @@ struct OpenSource {
     section: Option<usize>,
 }
 
-/// Returns the clues for each source, and the source of each record.
+/// Splits the records into sources, which are stretches of lines that probably have one author.
+/// Returns what each source reveals about its author, and the source of each record.
 pub(super) fn gather_clues(
     records: &[Record<'_>],
     files: &[LogFile<'_>],
@@ -198,7 +199,7 @@ pub(super) fn gather_clues(
         // A heading or a jump back in time may be where another node's log was pasted.
         let follows_heading = source.section != section;
         if follows_heading {
-            all_clues[source.index].is_section = true;
+            all_clues[source.index].has_heading = true;
         }
         if follows_heading || jumps_back(source.last_at, record.at) {
             source.index = next_index;
@@ -209,7 +210,7 @@ pub(super) fn gather_clues(
         let is_new_source = source.index == next_index;
         if is_new_source {
             let label = host.unwrap_or(files[file].title()).to_string();
-            all_clues.push(Clues { label, is_section: follows_heading, ..Clues::default() });
+            all_clues.push(Clues { label, has_heading: follows_heading, ..Clues::default() });
         }
         all_clues[source.index].add(record, identities);
         record_sources.push(source.index);

@@ -230,7 +230,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
                 vec![Fact::state(self.enter_role(node, role, state))]
             }
             (Meaning::State, _) => vec![Fact::state(state)],
-            // A symptom's state is news only if it gives the node's first term or its leader.
+            // A warning adds to the node's state only if it gives its first term or its leader.
             (Meaning::Symptom(_), _) if is_first_term || state.leader.is_some() => {
                 vec![Fact::state(state)]
             }
@@ -273,8 +273,8 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
             Role::Follower | Role::PreCandidate => state.term,
             Role::Candidate => state.term.or(Some(0)),
             Role::Leader => {
-                let earlier = self.term_as(node, Role::Candidate).or(self.term_as(node, role));
-                state.term.or(earlier).or(Some(0))
+                let known_term = self.term_as(node, Role::Candidate).or(self.term_as(node, role));
+                state.term.or(known_term).or(Some(0))
             }
         };
 

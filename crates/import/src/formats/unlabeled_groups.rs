@@ -7,15 +7,15 @@
 //! web-1 | 1 became leader at term 5           Two processes use one ID (`has_shared_id`), so each
 //! web-2 | 1 became follower at term 2         process becomes a separate run.
 //!
-//! 10:00:00.1 1 became leader at term 5        One process uses an ID twice (`mixed_writers`), so
-//! 10:00:00.4 1 became candidate at term 2     the lines with that ID aren't checked.
+//! 10:00:00.1 1 became leader at term 5        One process uses an ID twice (`find_reused_ids`),
+//! 10:00:00.4 1 became candidate at term 2     so the lines with that ID aren't checked.
 //!
 //! 1 became leader at term 2                   The lines conflict, which proves nothing if they may
 //! 3 became leader at term 2                   be from two groups (`unchecked_copy`).
 //! ```
 //!
-//! The first two apply only to *small* IDs, which are below 256. Programs assign those by counting,
-//! so every group has a node 1, whereas the etcd server's IDs are hashes.
+//! The first two apply only to IDs below 256. Programs assign those by counting, so every group has
+//! a node 1, whereas the etcd server's IDs are hashes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,18 +66,18 @@ pub(super) fn host_or_container(source_line: SourceLine<'_>) -> Option<&str> {
     lines::source_in_prefix(source_line.text).filter(|name| name.contains(char::is_lowercase))
 }
 
-/// Whether two processes write under the same small ID, as members of different groups do.
+/// Whether two processes log as the same node, as when each of two Raft groups has a node 1.
 pub(super) fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
     let states_term = |statement: &&Statement<'_>| statement.fact.term().is_some();
     let mut previous_by_writer = BTreeMap::new();
     logs.statements().filter(states_term).any(|statement| {
         let previous = previous_by_writer.insert(statement.writer, statement);
-        has_small_id(statement.writer, logs)
+        has_id_below_256(statement.writer, logs)
             && previous.is_some_and(|previous| is_from_other_process(previous, statement))
     })
 }
 
-/// Whether two consecutive statements of a term, made under one ID, come from different processes.
+/// Whether two consecutive lines that give one node ID's term come from different processes.
 fn is_from_other_process(previous: &Statement<'_>, next: &Statement<'_>) -> bool {
     let hosts = host_or_container(previous.source_line).zip(host_or_container(next.source_line));
     if hosts.is_some_and(|(previous_host, next_host)| previous_host != next_host) {
@@ -88,33 +88,33 @@ fn is_from_other_process(previous: &Statement<'_>, next: &Statement<'_>) -> bool
     previous.source_line.file != next.source_line.file && next.fact.term() < previous.fact.term()
 }
 
-/// Marks the lines of the [`mixed_writers`] to be displayed but not checked. Nothing in them shows
-/// which line belongs to which group.
-pub(super) fn uncheck_mixed_writers(logs: &mut ParsedLogs<'_>) {
-    let mixed = mixed_writers(logs);
+/// If several Raft groups in one process use the same node ID, keeps that ID's lines for display
+/// only. They can't be checked, because nothing shows which line belongs to which group.
+pub(super) fn skip_checks_for_reused_ids(logs: &mut ParsedLogs<'_>) {
+    let reused_ids = find_reused_ids(logs);
     let statements = logs.runs.iter_mut().flat_map(|run| &mut run.statements);
-    for statement in statements.filter(|statement| mixed.contains(&statement.writer)) {
-        statement.fact = only_displayed(&statement.fact);
+    for statement in statements.filter(|statement| reused_ids.contains(&statement.writer)) {
+        statement.fact = without_raft_state(&statement.fact);
     }
 }
 
-/// Finds the small IDs that belong to several groups in one process. Such an ID goes from leader to
-/// candidate within a second, whereas a real leader would log that it stepped down first.
-fn mixed_writers(logs: &ParsedLogs<'_>) -> BTreeSet<NameId> {
+/// Finds the node IDs that several Raft groups in one process use, as when each has a node 1. Such
+/// an ID seems to go from leader to candidate within a second, without stepping down in between.
+fn find_reused_ids(logs: &ParsedLogs<'_>) -> BTreeSet<NameId> {
     let mut last_roles = BTreeMap::new();
-    let mut mixed = BTreeSet::new();
+    let mut reused_ids = BTreeSet::new();
     for statement in logs.statements() {
         let (Fact::State(report), Some(at)) = (&statement.fact, statement.at) else { continue };
         let Some(role) = report.role else { continue };
         if let Some((Role::Leader, led_at)) = last_roles.insert(statement.writer, (role, at))
             && matches!(role, Role::Candidate | Role::PreCandidate)
             && (led_at..=led_at + SECOND).contains(&at)
-            && has_small_id(statement.writer, logs)
+            && has_id_below_256(statement.writer, logs)
         {
-            mixed.insert(statement.writer);
+            reused_ids.insert(statement.writer);
         }
     }
-    mixed
+    reused_ids
 }
 
 /// If a run may mix several groups, returns a copy whose lines are displayed but not checked. The
@@ -134,7 +134,7 @@ pub(crate) fn unchecked_copy<'a>(
     }
 
     let copy = |statement: &Statement<'a>| Statement {
-        fact: only_displayed(&statement.fact),
+        fact: without_raft_state(&statement.fact),
         ..*statement
     };
     let statements = run.statements.iter().map(copy).collect();
@@ -142,7 +142,7 @@ pub(crate) fn unchecked_copy<'a>(
 }
 
 /// Keeps a fact's text for the event log, and drops what it says about a node's state.
-fn only_displayed(fact: &Fact) -> Fact {
+fn without_raft_state(fact: &Fact) -> Fact {
     match fact {
         Fact::Prints(words) => Fact::symptom(SymptomKind::UnclearWriter, None, words),
         Fact::Symptom(line) => Fact::symptom(SymptomKind::UnclearWriter, None, &line.text),
@@ -150,6 +150,7 @@ fn only_displayed(fact: &Fact) -> Fact {
     }
 }
 
-fn has_small_id(node: NameId, logs: &ParsedLogs<'_>) -> bool {
+/// Whether the ID was probably assigned by counting, so that other Raft groups may use it too.
+fn has_id_below_256(node: NameId, logs: &ParsedLogs<'_>) -> bool {
     logs.names[node as usize].parse::<u8>().is_ok()
 }

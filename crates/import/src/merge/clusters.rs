@@ -29,19 +29,19 @@ const MAX_START_SPREAD: u64 = 60 * SECOND;
 pub(super) fn split_by_membership(streams: Vec<Stream<'_>>) -> Vec<Vec<Stream<'_>>> {
     // Each node starts in its own group, and a mention merges two groups.
     let mut group_of: Vec<usize> = (0..=MAX_NODES).collect();
-    let mut nodes_with_lists = BTreeSet::new();
+    let mut nodes_listing_voters = BTreeSet::new();
     for Statement { writer, fact, .. } in streams.iter().flatten() {
         if matches!(fact, Fact::ListsVoters) {
-            nodes_with_lists.insert(*writer as usize);
+            nodes_listing_voters.insert(*writer as usize);
         }
         for peer in fact.mentioned_nodes() {
             join_groups(&mut group_of, *writer as usize, peer as usize);
         }
     }
 
-    let groups_with_lists: BTreeSet<usize> =
-        nodes_with_lists.into_iter().map(|node| group_of[node]).collect();
-    if groups_with_lists.len() < 2 {
+    let groups_listing_voters: BTreeSet<usize> =
+        nodes_listing_voters.into_iter().map(|node| group_of[node]).collect();
+    if groups_listing_voters.len() < 2 {
         return vec![streams];
     }
 
@@ -49,7 +49,7 @@ pub(super) fn split_by_membership(streams: Vec<Stream<'_>>) -> Vec<Vec<Stream<'_
     let mut clusters: BTreeMap<Option<usize>, Vec<Stream<'_>>> = BTreeMap::new();
     for stream in streams {
         let group = stream.first().map(|statement| group_of[statement.writer as usize]);
-        let cluster = group.filter(|group| groups_with_lists.contains(group));
+        let cluster = group.filter(|group| groups_listing_voters.contains(group));
         clusters.entry(cluster).or_default().push(stream);
     }
 
@@ -80,7 +80,6 @@ struct FreshStart {
     is_restore: bool,
 }
 
-/// Finds the points in one node's stream at which it starts without any earlier terms.
 fn fresh_starts(stream: &[Statement<'_>]) -> Vec<FreshStart> {
     let mut starts = Vec::new();
     let mut highest_term = 0;
@@ -143,8 +142,8 @@ fn restore_times(starts_by_node: &[Vec<FreshStart>]) -> Vec<u64> {
     times
 }
 
-/// Cuts a node's stream at its fresh starts, and groups the parts by the number of cluster restores
-/// before them.
+/// Cuts a node's statements wherever it starts with an empty disk or only a snapshot. The parts are
+/// grouped by period, which is the number of cluster restores before them.
 fn cut_stream<'a>(
     mut stream: Stream<'a>,
     starts: &[FreshStart],

@@ -59,8 +59,7 @@ struct NodeState {
 struct Delivery {
     message_id: u64,
     arrives_at: Time,
-    /// Whether both the sender and the receiver logged the message.
-    is_paired: bool,
+    in_both_logs: bool,
 }
 
 pub(super) struct EventEmitter<'a> {
@@ -115,7 +114,7 @@ impl<'a> EventEmitter<'a> {
             let delivery = Delivery {
                 message_id: send_index.unwrap_or(index) as u64 + 1,
                 arrives_at: Time::from_micros(arrivals[index]),
-                is_paired: send_index.is_some(),
+                in_both_logs: send_index.is_some(),
             };
             self.advance_to(times[index]);
             self.emit_step(&step, delivery);
@@ -150,9 +149,8 @@ impl<'a> EventEmitter<'a> {
         self.nodes.entry(name).or_default()
     }
 
-    /// Emits the events for one step's fact.
     fn emit_step(&mut self, step: &Step<'_>, delivery: Delivery) {
-        let Delivery { message_id: id, arrives_at, is_paired } = delivery;
+        let Delivery { message_id: id, arrives_at, in_both_logs } = delivery;
         let writer = step.statement.writer;
         let node = self.roster.number(writer);
 
@@ -181,7 +179,7 @@ impl<'a> EventEmitter<'a> {
                     Some(*fate),
                 );
             }
-            Fact::Receives { .. } if is_paired => {
+            Fact::Receives { .. } if in_both_logs => {
                 self.emit(TraceEventKind::Over { id, fate: Fate::Arrived });
             }
             Fact::Receives { packet, if_unlogged: IfSendUnlogged::AddMessage } => {
@@ -237,7 +235,7 @@ impl<'a> EventEmitter<'a> {
                 let role = Some(Role::Candidate);
                 self.report_state(sender, &Report { role, term: Some(term), ..Report::default() });
             }
-            if self.is_misleading(sender, &packet.message, delivery.is_paired) {
+            if self.is_misleading(sender, &packet.message, delivery.in_both_logs) {
                 return;
             }
         }
@@ -249,20 +247,20 @@ impl<'a> EventEmitter<'a> {
             arrives_at: delivery.arrives_at,
             message: packet.message.clone(),
         };
-        // The outcome of a paired message is emitted with the receiver's step.
-        self.emit_sent(message, if delivery.is_paired { None } else { Some(Fate::Unknown) });
+        // If the receiver logged the message too, its arrival is emitted with that line.
+        self.emit_sent(message, if delivery.in_both_logs { None } else { Some(Fate::Unknown) });
     }
 
     /// Whether replaying a logged message would make Kvorum infer more than the line really says.
-    fn is_misleading(&mut self, sender: NameId, message: &RaftMessage, is_paired: bool) -> bool {
-        let state = self.state_of(sender);
+    fn is_misleading(&mut self, from: NameId, message: &RaftMessage, in_both_logs: bool) -> bool {
+        let state = self.state_of(from);
         match message.kind {
-            // Another thread may log a vote request after the election is over, which would make
-            // the sender look like a candidate again.
+            // Another thread may log a vote request when its sender is no longer a candidate.
+            // Unless the sender has moved on to a later term, it would look like a candidate again.
             Kind::Vote => state.term <= message.term && state.role != Some(Role::Candidate),
             // The reason for a denial is inferred from the candidate's state, so the candidate's
             // log has to show the response too.
-            Kind::VoteResp => message.reject && !is_paired,
+            Kind::VoteResp => message.reject && !in_both_logs,
             _ => false,
         }
     }
@@ -325,8 +323,8 @@ impl<'a> EventEmitter<'a> {
             self.leaders.insert((term, name));
         }
 
-        // The checkers treat a lower term than in the last report as a violation. `after_gap` stops
-        // that if lines may be missing, the format's states aren't exact, or we inferred the
+        // The checkers treat a lower term than in the last report as a violation, unless
+        // `after_gap` is set: lines may be missing, the format is inexact, or we inferred the
         // report.
         let follows_gap = std::mem::take(&mut self.state_of(name).after_gap);
         let report = Report {
@@ -351,7 +349,7 @@ impl<'a> EventEmitter<'a> {
         }
     }
 
-    /// Reports a term that has decreased, in the formats whose reports the checkers don't compare.
+    /// Reports a violation if a node's term decreased. The checkers do this only for exact formats.
     fn check_logged_term(&mut self, name: NameId, report: &Report) {
         let Some(term) = report.term else { return };
         let previous = std::mem::replace(&mut self.state_of(name).logged_term, term);
@@ -365,16 +363,16 @@ impl<'a> EventEmitter<'a> {
         self.emit(TraceEventKind::Violated { property, sentence: evidence.to_string() });
     }
 
-    /// Infers leader changes from a `witness`'s report, if the leaders' own logs don't show them.
-    fn infer_leadership(&mut self, witness: NameId, report: &Report) {
+    /// Infers leader changes from a node's report, if the leaders' own logs don't show them.
+    fn infer_leadership(&mut self, reporter: NameId, report: &Report) {
         if self.system != System::Logs {
             return;
         }
         let Some(term) = report.term else { return };
-        self.retire_silent_leaders(term);
+        self.reset_old_leaders_without_logs(term);
 
         // A user's program may print the leader of an earlier term, so unless the format is
-        // reliable, we believe the witness only if the leader has no lines of its own.
+        // reliable, we believe the report only if the leader has no lines of its own.
         let Some(leader) = report.leader else { return };
         if !self.has_exact_states && !self.roster.is_silent(leader) {
             return;
@@ -384,8 +382,8 @@ impl<'a> EventEmitter<'a> {
             return;
         }
 
-        let witness = NodeId(self.roster.number(witness));
-        let line = format!("{witness} names it as the leader of term {term}");
+        let reporter = NodeId(self.roster.number(reporter));
+        let line = format!("{reporter} names it as the leader of term {term}");
         self.emit(TraceEventKind::Printed { node: self.roster.number(leader), line });
 
         // This report isn't the leader's own, so don't compare it with those before and after it.
@@ -397,7 +395,7 @@ impl<'a> EventEmitter<'a> {
 
     /// Resets the state of each leader from before `current_term` that has no log of its own. No
     /// line will ever show it stepping down, so it would otherwise stay the leader forever.
-    fn retire_silent_leaders(&mut self, current_term: u64) {
+    fn reset_old_leaders_without_logs(&mut self, current_term: u64) {
         let is_outdated = |(name, state): &(&NameId, &NodeState)| {
             state.role == Some(Role::Leader)
                 && state.term < current_term
@@ -507,7 +505,7 @@ fn arrival_times(steps: &[Step<'_>], first_index: usize, times: &[u64], latency:
         next_line_at.insert(step.statement.writer, times[index]);
     }
 
-    // Both ends of a paired message point to the sender's step, and the receiver's comes last.
+    // If both nodes logged a message, both steps point to the sender's. The receiver's comes last.
     for (index, step) in steps.iter().enumerate() {
         if let Some(send_index) = local_send_index(step, first_index) {
             arrivals[send_index] = times[index];
@@ -517,7 +515,7 @@ fn arrival_times(steps: &[Step<'_>], first_index: usize, times: &[u64], latency:
 }
 
 /// Returns [`Step::send_index`] relative to a trace that begins at `first_index`, or `None` if the
-/// message is unpaired or was sent before that trace began.
+/// message is in only one log or was sent before that trace began.
 fn local_send_index(step: &Step<'_>, first_index: usize) -> Option<usize> {
     step.send_index?.checked_sub(first_index)
 }

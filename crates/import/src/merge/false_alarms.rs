@@ -78,7 +78,7 @@ fn find_elections(steps: &[Step<'_>]) -> Vec<bool> {
 struct Vote {
     candidate: NameId,
     /// How many starts, stops, and gaps the node's log had shown when it last mentioned the vote.
-    interruptions: usize,
+    restart_signs: usize,
     /// Whether the vote had an effect, because it was received or the node became the leader.
     had_effect: bool,
     /// The indexes of the steps that show the vote.
@@ -88,23 +88,23 @@ struct Vote {
 /// Retracts each vote that a node may have lost in a crash before it could save and send it. That's
 /// assumed if the vote had no effect, and the node voted differently in that term after a restart.
 pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
-    let mut interruptions_by_node: BTreeMap<NameId, usize> = BTreeMap::new();
+    let mut restart_signs_by_node: BTreeMap<NameId, usize> = BTreeMap::new();
     let mut votes_by_node_and_term: BTreeMap<(NameId, u64), Vote> = BTreeMap::new();
     let mut steps_to_retract = Vec::new();
 
     for (index, Step { statement, send_index, .. }) in steps.iter().enumerate() {
         let node = statement.writer;
         let fact = &statement.fact;
-        let interruptions = interruptions_by_node.entry(node).or_default();
+        let restart_signs = restart_signs_by_node.entry(node).or_default();
         if matches!(fact, Fact::Starts { .. } | Fact::Gap | Fact::Stops) {
-            *interruptions += 1;
+            *restart_signs += 1;
         }
 
         let Some((term, candidate)) = vote_in(node, fact) else { continue };
-        let new_vote = || Vote { candidate, interruptions: *interruptions, ..Vote::default() };
+        let new_vote = || Vote { candidate, restart_signs: *restart_signs, ..Vote::default() };
         let vote = votes_by_node_and_term.entry((node, term)).or_insert_with(new_vote);
 
-        let may_have_restarted = vote.interruptions != *interruptions;
+        let may_have_restarted = vote.restart_signs != *restart_signs;
         if vote.candidate != candidate && may_have_restarted && !vote.had_effect {
             let unsent_vote = std::mem::replace(vote, new_vote());
             steps_to_retract.extend(unsent_vote.steps);
@@ -112,7 +112,7 @@ pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
 
         // If the node really voted twice, the first vote stays on record.
         if vote.candidate == candidate {
-            vote.interruptions = *interruptions;
+            vote.restart_signs = *restart_signs;
             vote.steps.push(index);
             let was_received = send_index.is_some();
             if was_received || fact.leader_term().is_some() {

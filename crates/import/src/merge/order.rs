@@ -85,7 +85,7 @@ pub(super) fn interleave(
     (build_steps(streams, links, schedule, cause_count), clock_shifts)
 }
 
-/// Returns the link of each statement in each stream, and the number of distinct causes.
+/// Returns what each statement causes or must wait for, and the number of distinct causes.
 fn link_streams(streams: &[Stream<'_>], system: System) -> (Vec<Vec<Link>>, usize) {
     // Logs omit most messages, so their states have to be ordered by the elections that they name.
     let waits_for_elections = system == System::Logs;
@@ -171,8 +171,8 @@ impl Linker {
         links
     }
 
-    /// Finds the cause that a statement provides or depends on. `is_new_term` says whether the
-    /// statement raises its node's term.
+    /// Returns the message, election win, or new term that a statement either logs or must come
+    /// after. `is_new_term` says whether the statement raises its node's term.
     fn link(&mut self, statement: &Statement<'_>, is_new_term: bool) -> Link {
         let node = statement.writer;
         if let Some(term) = statement.fact.leader_term() {
@@ -281,7 +281,6 @@ impl Scheduler<'_, '_> {
         schedule
     }
 
-    /// The nodes whose clocks have turned out to be behind.
     fn clock_shifts(&self) -> Vec<ClockShift> {
         let first_statements = self.streams.iter().filter_map(|stream| stream.first());
         let shifts = first_statements

@@ -185,7 +185,7 @@ impl Progress {
     }
 }
 
-/// Returns the progress of each statement, which never decreases within a part.
+/// Returns the time and term that the node had reached at each statement. The pair never decreases.
 fn progress(part: &[Statement<'_>]) -> Vec<Progress> {
     let mut current = Progress::at_start_of(part);
     let mut all = Vec::with_capacity(part.len());

@@ -46,16 +46,16 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    /// Finds a trace's nodes and its original members. If `needs_list` is set, the membership
+    /// Finds a trace's nodes and its original members. With `requires_voter_list`, the membership
     /// counts as unknown unless the logs list the voters.
-    pub(super) fn new(steps: &[Step<'_>], names: &[String], needs_list: bool) -> Self {
+    pub(super) fn new(steps: &[Step<'_>], names: &[String], requires_voter_list: bool) -> Self {
         let facts = || steps.iter().map(|step| &step.statement.fact);
-        let has_list = facts().any(|fact| matches!(fact, Fact::ListsVoters));
+        let has_voter_list = facts().any(|fact| matches!(fact, Fact::ListsVoters));
 
         // Include nodes that are only mentioned in passing, unless there's a list of voters. A node
         // that's missing from that list is a former member, or another address of a member.
         let mut nodes = summarize_nodes(steps);
-        if !has_list {
+        if !has_voter_list {
             for name in facts().filter(|fact| fact.is_remark()).flat_map(Fact::mentioned_nodes) {
                 nodes.entry(name).or_default();
             }
@@ -72,7 +72,7 @@ impl Roster {
             silent: silent.map(|(name, _)| *name).collect(),
             members: original_members.map(|(name, _)| (*name, MemberStatus::Listed)).collect(),
             has_applied_list: false,
-            knows_all_members: has_list || !needs_list,
+            knows_all_members: has_voter_list || !requires_voter_list,
         }
     }
 
@@ -115,7 +115,7 @@ impl Roster {
             return None;
         }
 
-        // Nodes replay old changes when they start, so a status only ever advances.
+        // Nodes replay old changes when they start, so a member never returns to an earlier status.
         if let Fact::Member(name, status) = fact
             && self.members.get(name).is_some_and(|current| current >= status)
         {
@@ -159,7 +159,7 @@ impl Roster {
     }
 }
 
-/// Summarizes each node that writes a line or is mentioned in anything more than a remark.
+/// Summarizes each node that writes a line or is mentioned in one that affects Raft's state.
 fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<NameId, NodeSummary> {
     let mut nodes = BTreeMap::new();
     let mut leader = None;

@@ -105,8 +105,8 @@ fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
     }
 }
 
-/// Inserts a gap wherever the node's term or commit index decreases for an innocent reason. A
-/// restart resets the commit index, but it isn't such a reason for a term, which has to survive it.
+/// Inserts a `Gap`, which keeps the checkers from comparing the states around it, wherever a node's
+/// commit index decreases (as after a restart) or its term only seems to decrease.
 fn mark_unlogged_restarts<'a>(
     stream: Stream<'a>,
     merger: &TraceMerger<'_>,

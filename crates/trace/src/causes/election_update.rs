@@ -166,7 +166,6 @@ impl NodeUpdate<'_> {
         self.set_role(Role::Follower, step_down);
     }
 
-    /// Records the start of the election or PreVote round that `note` describes.
     fn record_election_start(&mut self, note: &Note) {
         let id = self.id;
         let (kind, mut causes) = match note {
@@ -211,7 +210,6 @@ impl NodeUpdate<'_> {
         self.become_candidate(self.add_role_event("is a candidate", causes));
     }
 
-    /// Makes `candidacy` the cause of the node's term, its vote for itself, and its role.
     fn become_candidate(&mut self, candidacy: CauseRef) {
         let term = self.member.term;
         self.state.term = Some((term, candidacy.clone()));
@@ -238,20 +236,23 @@ impl NodeUpdate<'_> {
 
     /// Returns the log lines and faults that explain why the node stopped hearing from its leader.
     fn timeout_causes(&self) -> Vec<CauseRef> {
-        let mut clues = self.leadership.current_causes();
-        let is_rival = |node| node == self.id;
-        let explains_loss = |clue: &Clue| clue.explains_loss_of(self.leadership.leader(), is_rival);
+        let mut log_lines = self.leadership.current_causes();
+        let is_this_node = |node| node == self.id;
+        let explains_lost_leader =
+            |line: &Clue| line.explains_loss_of(self.leadership.leader(), is_this_node);
 
-        // From imported logs, take the node's own symptoms and any that explain the leader's loss.
-        clues.retain(|clue| clue.node == self.id || explains_loss(clue));
-        let mut causes: Vec<CauseRef> = clues.iter().copied().map(logged::clue_event).collect();
+        // Keep the lines that this node logged, and those that show why its leader was lost.
+        log_lines.retain(|line| line.node == self.id || explains_lost_leader(line));
+        let mut causes: Vec<CauseRef> = log_lines.iter().copied().map(logged::clue_event).collect();
 
         // If the node never had a leader, no fault is needed to explain its timeout.
         let Some((leader, last_contact)) = self.state.last_leader_contact else { return causes };
 
-        // Otherwise, add the faults that cut it off, or admit that we didn't see any.
+        // Add the stops, restarts, drops, and cut links since it last heard from the leader. If
+        // neither these nor the log lines explain the silence, say that the cause is unknown.
         let faults = self.faults.causes_of_lost_contact(self.id, leader, last_contact);
-        let is_explained = !faults.is_empty() || clues.iter().copied().any(explains_loss);
+        let is_explained =
+            !faults.is_empty() || log_lines.iter().copied().any(explains_lost_leader);
         if !is_explained && leader != self.id {
             let unseen_fault = format!("a fault that kept {} from hearing {leader}", self.id);
             causes.push(unseen_cause(unseen_fault));
@@ -262,7 +263,7 @@ impl NodeUpdate<'_> {
 
     /// Returns the lines in the node's own log that show why it's no longer the leader.
     fn lost_leadership_causes(&self) -> Vec<CauseRef> {
-        let clues = match self.leadership.latest_change() {
+        let log_lines = match self.leadership.latest_change() {
             Some(change) if change.from == Some(self.id) && change.to != change.from => {
                 change.causes.iter().collect()
             }
@@ -270,11 +271,11 @@ impl NodeUpdate<'_> {
             _ if self.leadership.leader() == Some(self.id) => self.leadership.current_causes(),
             _ => Vec::new(),
         };
-        clues.into_iter().filter(|clue| clue.node == self.id).map(logged::clue_event).collect()
+        log_lines.into_iter().filter(|line| line.node == self.id).map(logged::clue_event).collect()
     }
 
-    /// Explains a round of voting that the node won in `role`, with the start of the round and the
-    /// votes that it received.
+    /// Returns why the node won an election (as a `Candidate`) or a PreVote round (as a
+    /// `PreCandidate`): the start of that round, and the votes that it received.
     fn causes_of_win(&self, role: Role) -> Vec<CauseRef> {
         let round_start = self.state.cause_of_role(role);
         let votes = self.state.votes_received.values().cloned();
@@ -308,7 +309,6 @@ impl NodeUpdate<'_> {
         vec![previous.cause.clone(), restart.unwrap_or_else(not_seen)]
     }
 
-    /// Records the node's vote for `candidate`, which is caused by that node's candidacy.
     fn record_vote(&mut self, candidate: NodeId) {
         let term = self.member.term;
         let not_seen = || unseen_cause(format!("that {candidate} asked for votes in term {term}"));
@@ -327,7 +327,6 @@ impl NodeUpdate<'_> {
         self.state.last_vote = Some(Vote { term, candidate, cause });
     }
 
-    /// Records that the node became the leader because of its candidacy and its votes.
     fn record_election_win(&mut self) {
         // Logs show that a vote was cast, but not that it arrived. If we saw too few arrive, count
         // every vote that was cast for this node.

@@ -210,7 +210,6 @@ impl Entries {
         explained
     }
 
-    /// Records why `node` has advanced its commit index to `index`.
     fn record_commit(
         &mut self,
         event: &Event<'_>,

@@ -207,8 +207,8 @@ impl Causes {
         cause.ok_or_else(|| format!("The trace doesn't show {subject}."))
     }
 
-    /// Explains the role of a running node. For a leader, this includes the log lines that explain
-    /// the leader change, unless it had no known predecessor and there are no such lines.
+    /// Explains a running node's role, or cites its last restart if the role has no recorded cause.
+    /// A leader that replaced another, or whose election has related log lines, also gets those.
     fn explain_role(&self, node: NodeId, is_leader: bool) -> Option<CauseRef> {
         let cause = self.elections.role_cause(node).or(self.faults.last_restart(node))?;
         if is_leader
@@ -288,8 +288,8 @@ impl Event<'_> {
         self.add(CausalDetail::Observed { node: Some(node), words }, causes)
     }
 
-    /// Adds an event for a change to `node`. It's worded like the first fact in the event log that
-    /// satisfies `is_match`, or with the phrase `state` if there's none.
+    /// Adds an event for a change to `node`, worded like the first matching fact in the event log.
+    /// If none matches, it uses `state`, a phrase such as "has committed entry 3."
     fn add_fact_or_state(
         &self,
         node: NodeId,

@@ -54,7 +54,6 @@ struct Request {
 }
 
 impl Requests {
-    /// Adds the requests and responses in `event` to the graph.
     pub(super) fn record_event(
         &mut self,
         event: &Event<'_>,
@@ -130,7 +129,7 @@ impl Requests {
         self.last_response.clone()
     }
 
-    /// Returns the trail for a message that `node` sends. It's empty if no request is pending.
+    /// Returns the chain of messages that last reached `node`, or nothing if no request is pending.
     pub(super) fn trail(&self, node: NodeId) -> Trail {
         if self.pending.is_empty() {
             return Trail::new();
@@ -138,8 +137,8 @@ impl Requests {
         self.trails.get(&node).cloned().unwrap_or_default()
     }
 
-    /// If a message may be part of a pending request, replaces the receiver's trail with the
-    /// sender's, followed by this arrival.
+    /// If a message may be forwarding a client's request, remembers the chain of messages that led
+    /// to it (its trail): those that reached the sender, followed by this one.
     pub(super) fn record_arrival(
         &mut self,
         event: &Event<'_>,
@@ -161,9 +160,8 @@ impl Requests {
         };
         let received = event.add(CausalDetail::Observed { node: Some(*to), words }, []);
 
-        // Drop the oldest hops, so that the trail stays within its limit.
-        let excess = (causes.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN);
-        let earlier_arrivals = causes.trail.iter().skip(excess).cloned();
+        let hops_to_drop = (causes.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN);
+        let earlier_arrivals = causes.trail.iter().skip(hops_to_drop).cloned();
         self.trails.insert(*to, earlier_arrivals.chain([(*from, received)]).collect());
     }
 
@@ -195,8 +193,8 @@ impl Requests {
         Some((arrival, command))
     }
 
-    /// Guesses from the trail of `node` how `request` reached it. Returns the last event on that
-    /// path, and the nodes that sent a message along the way.
+    /// Guesses how `request` was forwarded to `node`, from the chain of messages that last reached
+    /// it. Returns the last arrival on that path, and the nodes that forwarded the request.
     fn path_to(&self, request: &Request, node: NodeId) -> (CauseRef, Vec<NodeId>) {
         // The path must begin after the request was sent, at the node that the client contacted.
         let trail = self.trails.get(&node).into_iter().flatten();

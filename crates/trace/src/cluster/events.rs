@@ -114,7 +114,7 @@ impl Cluster {
 
         for member in self.members.values_mut() {
             if member.is_leader() && Some(member.term) < latest_term {
-                member.replaced_in_term = Some(member.term);
+                member.stale_leader_term = Some(member.term);
             }
         }
     }

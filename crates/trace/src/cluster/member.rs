@@ -46,7 +46,7 @@ pub(crate) struct Member {
     pub(crate) match_indexes: SortedMap<NodeId, u64>,
     pub(crate) became_leader_at: Time,
     /// The last term in which this member was still a leader while a later term also had one.
-    pub(crate) replaced_in_term: Option<u64>,
+    pub(crate) stale_leader_term: Option<u64>,
     /// When the election timer was presumably last reset. That happens when the member starts,
     /// hears from a leader, starts an election, or sends a message as the leader.
     pub(crate) timer_reset_at: Time,
@@ -108,7 +108,7 @@ impl Member {
             snapshot: 0,
             match_indexes: SortedMap::new(),
             became_leader_at: now,
-            replaced_in_term: None,
+            stale_leader_term: None,
             timer_reset_at: now,
             higher_term_seen: None,
             waiting: 0,
@@ -122,7 +122,6 @@ impl Member {
         }
     }
 
-    /// Marks the process as down, and clears its volatile state.
     pub(crate) fn mark_down(&mut self) {
         self.status = Status::Down;
         self.role = None;
@@ -187,7 +186,7 @@ impl Member {
 
     /// Whether this member still acts as the leader even though a later term has had one.
     pub(crate) fn is_old_leader(&self) -> bool {
-        self.is_leader() && self.replaced_in_term == Some(self.term)
+        self.is_leader() && self.stale_leader_term == Some(self.term)
     }
 }
 

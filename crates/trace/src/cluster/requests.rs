@@ -71,14 +71,14 @@ pub(crate) struct Request {
     pub(crate) trace: RequestTrace,
     pub(crate) to: NodeId,
     /// The number of the trace event that started the request.
-    began: usize,
+    start_event: usize,
     /// The position of the request's entry in the leader's log, once we've seen it.
     position: Option<Position>,
 }
 
 impl Request {
-    pub(crate) fn new(trace: RequestTrace, to: NodeId, began: usize) -> Self {
-        Self { trace, to, began, position: None }
+    pub(crate) fn new(trace: RequestTrace, to: NodeId, start_event: usize) -> Self {
+        Self { trace, to, start_event, position: None }
     }
 
     /// Describes this request as a write whose outcome is unknown, or returns `None` if it isn't a
@@ -93,8 +93,8 @@ impl Request {
             client: *client,
             to: self.to,
             command: command.clone(),
-            began: self.began,
-            succeeded: None,
+            start_event: self.start_event,
+            success_event: None,
         })
     }
 }

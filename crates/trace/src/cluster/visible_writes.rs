@@ -34,16 +34,16 @@ pub(crate) struct VisibleWrites {
     bytes: usize,
 }
 
-/// A client's write. `began` and `succeeded` are the numbers of trace events.
+/// A client's write, with the numbers of the trace events in which it began and succeeded.
 #[derive(Clone, Debug)]
 pub(crate) struct Write {
     pub(crate) request: u64,
     pub(crate) client: ClientId,
     pub(crate) to: NodeId,
     pub(crate) command: Command,
-    pub(crate) began: usize,
+    pub(crate) start_event: usize,
     /// `None` if the write may take effect at any time after it began, or never.
-    pub(crate) succeeded: Option<usize>,
+    pub(crate) success_event: Option<usize>,
 }
 
 /// The part of a trace's summary that repeats the visible writes.
@@ -67,29 +67,31 @@ impl VisibleWrites {
         self.bytes > MAX_BYTES
     }
 
-    /// Records a write that ended with `answer`, and forgets the writes that it has overwritten.
+    /// Records a finished write. One that failed is ignored, one with an unknown outcome is kept
+    /// for good, and one that succeeded replaces the writes that it has overwritten.
     pub(crate) fn record_answer(&mut self, write: Write, answer: &Answer, event_number: usize) {
-        let succeeded = match answer {
+        let success_event = match answer {
             Answer::Outcome(outcome) => match outcome {
                 Outcome::Written | Outcome::Deleted | Outcome::NotFound => Some(event_number),
                 Outcome::Forgotten | Outcome::Expired(_) => None,
                 Outcome::Mismatch(_) | Outcome::Unmet(_) => return,
             },
-            // Like a mismatch, these guarantee that the write had no effect.
+            // Like a failed condition, these guarantee that the write had no effect.
             Answer::Differed | Answer::Failed(_) => return,
             _ => None,
         };
 
-        self.bytes += write.bytes();
-        if succeeded.is_none() {
+        self.bytes += write.memory_size();
+        if success_event.is_none() {
             return self.unknown.push(write);
         }
 
         // This write has overwritten those that had already succeeded when it began.
         let others = self.by_key.entry(write.command.key().clone()).or_default();
-        let overwritten = others.partition_point(|other| other.succeeded <= Some(write.began));
-        self.bytes -= others.drain(..overwritten).map(|other| other.bytes()).sum::<usize>();
-        others.push_back(Write { succeeded, ..write });
+        let overwritten =
+            others.partition_point(|other| other.success_event <= Some(write.start_event));
+        self.bytes -= others.drain(..overwritten).map(|other| other.memory_size()).sum::<usize>();
+        others.push_back(Write { success_event, ..write });
     }
 
     /// Returns the events that repeat the visible writes and the `pending` ones. If there are too
@@ -100,7 +102,8 @@ impl VisibleWrites {
         now: Time,
     ) -> WriteSummary {
         let writes = self.by_key.values().flatten().chain(&self.unknown).cloned().chain(pending);
-        let by_start: BTreeMap<usize, Write> = writes.map(|write| (write.began, write)).collect();
+        let by_start: BTreeMap<usize, Write> =
+            writes.map(|write| (write.start_event, write)).collect();
         let omitted = by_start.len().saturating_sub(MAX_SUMMARY_WRITES);
 
         // All of the requests come before the first response, so the checker allows the writes to
@@ -113,8 +116,7 @@ impl VisibleWrites {
 }
 
 impl Write {
-    /// Estimates how much memory this write takes up.
-    fn bytes(&self) -> usize {
+    fn memory_size(&self) -> usize {
         let expected = self.command.basic().and_then(|command| command.expected_value);
         let values = self.command.changes().filter_map(|(_, value)| value).chain(expected);
         let value_bytes: usize = values.map(|value| value.as_str().len()).sum();
@@ -125,7 +127,7 @@ impl Write {
     /// on the key's earlier value.
     fn into_events(self, now: Time) -> (TraceEventKind, TraceEventKind) {
         let sets_value = self.command.changes().any(|(_, value)| value.is_some());
-        let (command, answer) = if self.succeeded.is_some()
+        let (command, answer) = if self.success_event.is_some()
             && sets_value
             && let Some(unconditional) = self.command.clone().without_condition()
         {

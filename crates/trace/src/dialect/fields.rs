@@ -74,9 +74,8 @@ impl<'a> Fields<'a> {
         let dialect = self.dialect;
         let mut objects = vec![(body, self)];
 
-        // `objects` is also the queue of the search, and `next` is its head.
-        let mut next = 0;
-        while let Some((parent, parent_fields)) = objects.get(next) {
+        let mut queue_head = 0;
+        while let Some((parent, parent_fields)) = objects.get(queue_head) {
             let mut children = Vec::new();
             for (key, value) in parent.iter().take(MAX_FIELDS) {
                 let has_room = objects.len() + children.len() < MAX_FIELDS;
@@ -89,7 +88,7 @@ impl<'a> Fields<'a> {
                 }
             }
             objects.extend(children);
-            next += 1;
+            queue_head += 1;
         }
         objects.into_iter().map(|(_, fields)| fields).collect()
     }
@@ -164,10 +163,10 @@ impl<'a> Fields<'a> {
             || strings.any(|string| self.dialect.is_name_for(Field::PreVote, &normalized(string)))
     }
 
-    /// Whether an unrecognized boolean field is set to `state`. Such a flag could change what the
-    /// message means.
-    pub(super) fn has_unknown_flag(&self, state: bool) -> bool {
-        let mut flags = self.all.iter().filter(|(_, value)| value.as_bool() == Some(state));
+    /// Whether an unrecognized boolean field equals `wanted`. It could change the message's
+    /// meaning.
+    pub(super) fn has_unknown_flag(&self, wanted: bool) -> bool {
+        let mut flags = self.all.iter().filter(|(_, value)| value.as_bool() == Some(wanted));
         flags.any(|(_, flag)| !self.is_recognized(flag))
     }
 

@@ -54,8 +54,8 @@ impl Numbering {
         self.convert_index(index)
     }
 
-    /// Learns from an AppendEntries request and returns its converted `prev_log_index`, or `None`
-    /// if that's uncertain.
+    /// Uses an AppendEntries request to learn whether the program's log starts at 0 or 1. Returns
+    /// its `prev_log_index` as if the log started at 1, or `None` if that's uncertain.
     pub(super) fn observe_append(&mut self, append: AppendIndexes) -> Option<u64> {
         // The first request shows what the program sends for an empty log. A previous index of 1
         // without a term means that its log begins with a dummy entry.
@@ -100,7 +100,7 @@ impl Numbering {
         }
     }
 
-    /// Converts a commit index, or returns 0 if the numbering is uncertain.
+    /// Converts a commit index to a log that starts at 1, or returns 0 if the start is uncertain.
     pub(super) fn convert_commit(&self, commit: i64) -> u64 {
         match self.empty_log {
             Some(empty_log) if self.is_certain() => {

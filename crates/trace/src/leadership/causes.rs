@@ -24,8 +24,7 @@ use crate::leadership::clue::Clue;
 const FIRST_RESPONSE_WINDOW: Duration = Duration::from_secs(5);
 
 impl Leadership {
-    /// Adds `clue` to the latest change if it's a late explanation for it. Otherwise, saves it for
-    /// the next change.
+    /// Files a log line under the latest leader change if it explains that, or else under the next.
     pub(super) fn add_clue(&mut self, clue: Clue) {
         if !self.explains_latest_change(&clue) {
             self.save_for_next_change(clue);
@@ -40,7 +39,7 @@ impl Leadership {
         }
     }
 
-    /// Whether `clue` comes from the former leader and belatedly shows why it was replaced.
+    /// Whether `clue` is a line that the former leader logged late, and shows why it was replaced.
     fn explains_latest_change(&self, clue: &Clue) -> bool {
         use SymptomKind as Kind;
         let Some(change) = self.latest_change() else { return false };
@@ -162,8 +161,8 @@ impl Leadership {
         let recent_series =
             self.clues.values().filter(|series| lost_at.since(series.last.at) <= CAUSE_WINDOW);
 
-        // Represent each series by one line. Prefer its last if it ended before the leader was
-        // lost, and its first otherwise.
+        // A node may log the same problem many times. Quote the last such line if it came before
+        // the leader was lost, and otherwise prefer the first.
         let lines = recent_series.filter_map(|Series { first, last }| {
             let preferred = if last.at <= lost_at { [last, first] } else { [first, last] };
             preferred.into_iter().find(|clue| clue.fits_election_at(start))
@@ -197,10 +196,12 @@ impl Leadership {
         }
     }
 
-    /// Whether the member that was added in `addition` promptly responded with a higher term.
+    /// Whether the new member named in the log line `addition` soon responded with a higher term.
     fn was_deposed_by_new_member(&self, addition: &Clue) -> bool {
         let higher_term = Symptom { kind: SymptomKind::HigherTerm, ..addition.symptom };
-        let Some(series) = self.clues.get(&(addition.node, higher_term)) else { return false };
+        let Some(series) = self.clues.get(&(addition.node, higher_term)) else {
+            return false;
+        };
 
         let response = &series.first;
         addition.event_number < response.event_number

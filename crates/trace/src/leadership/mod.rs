@@ -101,7 +101,7 @@ pub(crate) struct Leadership {
     /// The last known leader, even if it has stepped down.
     leader: Option<NodeId>,
     /// The highest term that's known to have had a leader, or 0 if there's none.
-    term: u64,
+    leader_term: u64,
     stepped_down_at: Option<Time>,
     /// When a follower gave up on the leader, and which follower it was.
     given_up: Option<(Time, NodeId)>,
@@ -188,7 +188,7 @@ impl Leadership {
         Some(FactKind::Printed { node, words, is_problem: true })
     }
 
-    /// Processes a node's report of its own state. Returns the previous change if a new one begins.
+    /// Handles a node's report of its state. If the leader changed, returns the change before that.
     fn on_report(&mut self, report: &Report) -> Option<LeaderChange> {
         let node = NodeId(report.node);
         let term = known_term(report);
@@ -222,8 +222,10 @@ impl Leadership {
         let node = NodeId(report.node);
         let term = known_term(report);
 
-        // The report has another role, or a term in which the known leader can't be leading.
-        let has_higher_term = term.is_some_and(|term| self.term > 0 && term > self.term);
+        // A node isn't leading if it reports another role, or a term after the last leader's. A
+        // `leader_term` of 0 means that we know of no such term to compare with.
+        let has_higher_term =
+            term.is_some_and(|term| self.leader_term > 0 && term > self.leader_term);
         if report.role.is_some() || has_higher_term {
             self.record_not_leading(node);
         }
@@ -233,20 +235,20 @@ impl Leadership {
 
         // A follower that enters a new term without a leader reveals another node's election.
         let suggests_election = match report.role {
-            Some(Role::Follower) => self.term > 0 && report.leader.is_none(),
+            Some(Role::Follower) => self.leader_term > 0 && report.leader.is_none(),
             role => role == Some(Role::Candidate),
         };
         let OpenElections { count, last_term } = self.open_elections;
         if suggests_election
             && let Some(term) = term
-            && term > self.term.max(last_term)
+            && term > self.leader_term.max(last_term)
         {
             self.open_elections = OpenElections { count: count + 1, last_term: term };
         }
     }
 
-    /// Updates what we know about the leader from a symptom that `node` logged. Returns the
-    /// previous change if a new one begins.
+    /// Updates what we know about the leader from a line that `node` logged, such as a timeout.
+    /// Returns the previous leader change if the line reveals a new one.
     fn on_symptom(&mut self, node: NodeId, symptom: Symptom) -> Option<LeaderChange> {
         let Symptom { kind, peer } = symptom;
 
@@ -319,14 +321,14 @@ impl Leadership {
         }
     }
 
-    /// Records that `node` is looking for a leader. After a long gap, this starts a new campaign.
+    /// Records a timeout or candidacy of `node`. Those that follow closely form one campaign.
     fn extend_campaign(&mut self, node: NodeId) {
         self.rejections.remove(&node);
         let first = self.campaign_start(node).unwrap_or(self.now);
         self.campaigns.insert(node, Series { first, last: self.now });
     }
 
-    /// Returns when `node` began its campaign, unless it has none or has since gone quiet.
+    /// Returns when `node` began looking for a leader, unless it hasn't done so recently.
     fn campaign_start(&self, node: NodeId) -> Option<Time> {
         let campaign = self.campaigns.get(&node)?;
         self.is_recent(campaign.last).then_some(campaign.first)
@@ -349,7 +351,7 @@ impl Leadership {
     fn outage_before_term(&self, term: Option<u64>) -> Option<Outage> {
         // No other node can have been the leader between two consecutive terms, so the whole
         // cluster had none. Otherwise, we only know how long the winner was without one.
-        let is_next_term = term.is_some_and(|term| term - 1 == self.term);
+        let is_next_term = term.is_some_and(|term| term - 1 == self.leader_term);
         match self.stepped_down_at {
             Some(at) if is_next_term => self.measure_outage(self.now.since(at), None),
             _ => self.last_reporter_outage,
@@ -401,7 +403,7 @@ impl Leadership {
 
     /// Describes the loss of the leader if the logs end before they show a successor.
     fn unresolved_loss(&self) -> Option<LeaderChange> {
-        // Use the strongest evidence that we have. The witness is the node that logged it.
+        // Use the strongest evidence of the loss. The witness is the node that logged it.
         let first_campaign = self.campaign_starts().min();
         let (at, mut kind, witness) = match (self.leader, self.stepped_down_at, self.given_up) {
             (Some(leader), Some(at), _) => (at, ChangeKind::SteppedDown(leader), Some(leader)),
@@ -415,7 +417,7 @@ impl Leadership {
 
         let mut loss = self.describe_change(None, None, self.longest_node_outage(witness));
 
-        // Without the leader's own lines, a follower's at least show who started the election.
+        // If only a follower logged the loss, the higher terms that it saw show who ran.
         if witness != self.leader
             && let Some(follower) = witness
         {
@@ -438,9 +440,8 @@ impl Leadership {
             .filter(move |clue| clue.node == node && clue.symptom.kind == SymptomKind::HigherTerm)
     }
 
-    /// Returns the longest time that a candidate or the `witness` has gone without a leader. We
-    /// can't claim that the cluster had none, because a node whose log is missing may be the
-    /// leader.
+    /// Returns the longest time that a candidate or `witness` has gone without a leader. The
+    /// cluster may still have had one, because some nodes' logs may be missing.
     fn longest_node_outage(&self, witness: Option<NodeId>) -> Option<Outage> {
         let searching_nodes = self.campaigns.keys().copied().chain(witness);
         let (span, node) = searching_nodes
@@ -459,7 +460,7 @@ impl Leadership {
         let first_attempt = self.campaign_starts().min()?;
         let last_attempt = self.active_campaigns().map(|(_, campaign)| campaign.last).max()?;
 
-        // A node is loyal if it was still rejecting candidates around the last attempt.
+        // `loyal` lists the nodes that still said they had a leader around the last candidacy.
         let mut loyal = Vec::new();
         let mut is_leader_alive = false;
         for (&node, &rejected_at) in &self.rejections {

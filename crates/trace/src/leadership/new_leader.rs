@@ -29,7 +29,7 @@ pub(super) enum Account {
 }
 
 impl Leadership {
-    /// Handles a report that `node` is the leader, and returns the previous change if that's news.
+    /// Handles a report that `node` leads. If it's a new leader, returns the previous change.
     pub(super) fn on_leader_report(
         &mut self,
         node: NodeId,
@@ -37,7 +37,7 @@ impl Leadership {
         outage: Option<Outage>,
         account: Account,
     ) -> Option<LeaderChange> {
-        let is_outdated = term.is_some_and(|term| term < self.term);
+        let is_outdated = term.is_some_and(|term| term < self.leader_term);
         if is_outdated {
             return None;
         }
@@ -56,18 +56,18 @@ impl Leadership {
             change.is_earlier = is_earlier;
             change.term = term;
             change.leaderless = outage.or(change.leaderless);
-            self.term = term.unwrap_or(self.term);
+            self.leader_term = term.unwrap_or(self.leader_term);
             return None;
         }
 
-        let is_repetition = is_current_leader && term.is_none_or(|term| term == self.term);
+        let is_repetition = is_current_leader && term.is_none_or(|term| term == self.leader_term);
         if is_repetition {
             return None;
         }
 
         let mut change = self.describe_change(Some(node), term, outage);
         change.is_earlier = is_earlier;
-        if term == Some(self.term) {
+        if term == Some(self.leader_term) {
             // A second leader in the same term doesn't replace anyone.
             change.from = None;
             let first_win = self.latest_change();
@@ -100,7 +100,7 @@ impl Leadership {
         }
 
         // The node still recognizes the known leader, so earlier signs of trouble came to nothing.
-        if self.stepped_down_at.is_none() && term.is_none_or(|term| term <= self.term) {
+        if self.stepped_down_at.is_none() && term.is_none_or(|term| term <= self.leader_term) {
             self.campaigns.remove(&reporter);
             self.given_up = None;
             self.open_elections.count = 0;
@@ -209,7 +209,7 @@ impl Leadership {
             last_report: self.last_report,
             last_reporter_outage: self.last_reporter_outage,
             leader: change.to,
-            term: change.term.unwrap_or(self.term),
+            leader_term: change.term.unwrap_or(self.leader_term),
             is_predecessor_unaware: self.stepped_down_at.is_none(),
             latest_change: Some(change),
             ..Self::default()

@@ -14,7 +14,6 @@ use crate::format::Role;
 use crate::format::message::{Kind, RaftMessage};
 
 impl Inference<'_> {
-    /// Marks `node` as a pre-candidate, because it has requested a pre-vote.
     pub(super) fn on_pre_vote_request_sent(&mut self, node: NodeId, request: &RaftMessage) {
         let Some(member) = self.members.get_mut(&node) else { return };
 

@@ -102,9 +102,9 @@ impl Inference<'_> {
         }
     }
 
-    /// Moves `node` to a higher `term`, which it revealed by sending a message of kind `sent`. If
-    /// that ends its leadership or its campaign, this reports that it stepped down.
-    fn enter_term(&mut self, node: NodeId, term: u64, sent: Kind) {
+    /// Moves `node` to a higher `term`, which it revealed by sending a message of `sent_kind`. If
+    /// that ends its leadership or its candidacy, this reports that it stepped down.
+    fn enter_term(&mut self, node: NodeId, term: u64, sent_kind: Kind) {
         let Some(member) = self.members.get_mut(&node) else { return };
         let old_role = member.role.take();
         member.term = term;
@@ -114,7 +114,7 @@ impl Inference<'_> {
 
         // Work out where it learned about the term. If we didn't see a message bring the news,
         // guess that it came from a member that has already reached the term.
-        let source = match member.higher_term_seen {
+        let term_source = match member.higher_term_seen {
             Some(seen) if seen.term >= term => Some(seen.from),
             _ => self
                 .members
@@ -125,10 +125,10 @@ impl Inference<'_> {
 
         // A candidate that requests votes in the new term has only started another election.
         let gave_up_election =
-            old_role == Some(Role::Candidate) && sent != Kind::Vote && source.is_some();
+            old_role == Some(Role::Candidate) && sent_kind != Kind::Vote && term_source.is_some();
         let was_leader = old_role == Some(Role::Leader);
         if was_leader || gave_up_election {
-            let why = source.map_or(StepDown::NewTerm, |from| StepDown::HigherTerm { from });
+            let why = term_source.map_or(StepDown::NewTerm, |from| StepDown::HigherTerm { from });
             self.event_facts
                 .note(node, Note::SteppedDown { led: was_leader, term: Term(term), why });
         }

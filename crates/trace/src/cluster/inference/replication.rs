@@ -80,8 +80,8 @@ impl Inference<'_> {
         };
 
         // An observer that joined late may have missed the acknowledgments.
-        let is_justified = copies.decides() && (is_etcd || own_term);
-        if is_justified && let Some(last) = Index::new(commit_index) {
+        let acks_justify_commit = copies.decides() && (is_etcd || own_term);
+        if acks_justify_commit && let Some(last) = Index::new(commit_index) {
             let note = Note::Committed { last, copies, own_term, on_disk: is_etcd };
             self.event_facts.note(leader, note);
         } else if !is_etcd {
@@ -202,7 +202,7 @@ impl Inference<'_> {
             return;
         }
 
-        // Or it used to have the entry, so we assume that its program doesn't save the log.
+        // We had seen it store that entry, so assume that its program lost the log.
         if !self.system_info.system.is_etcd() {
             member.log.truncate_from(prev_index);
             member.commit_index = member.commit_index.min(prev_index - 1);

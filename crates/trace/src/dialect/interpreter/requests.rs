@@ -74,8 +74,8 @@ impl History {
         let key = ((message.from, message.to), id);
 
         if let Some(earlier) = self.requests.get(&key) {
-            // An unmarked response could belong to either request. Keep the pre-vote, because a
-            // pre-vote must never count as a vote.
+            // If votes and pre-votes look alike, a response could belong to either request. Keep
+            // the pre-vote request, because a pre-vote must never count as a vote.
             let follows_pre_vote = earlier.rpc == Rpc::PreVote && earlier.term == request.term;
             if follows_pre_vote && !self.marks_pre_vote_responses {
                 return;
@@ -143,17 +143,17 @@ impl History {
         };
 
         // Treat an oversized request as if it started after the entries that we skip.
-        let skipped = entries.len().saturating_sub(MAX_ENTRIES);
-        let log_term = match skipped.checked_sub(1) {
+        let skipped_count = entries.len().saturating_sub(MAX_ENTRIES);
+        let log_term = match skipped_count.checked_sub(1) {
             Some(last_skipped) => read_entry(last_skipped).term,
             None if prev_index == 0 => 0,
             None => prev_term,
         };
         RaftMessage {
             kind: Kind::App,
-            index: prev_index + skipped as u64,
+            index: prev_index + skipped_count as u64,
             log_term,
-            entries: (skipped..entries.len()).map(read_entry).collect(),
+            entries: (skipped_count..entries.len()).map(read_entry).collect(),
             commit,
             ..RaftMessage::default()
         }

@@ -145,24 +145,23 @@ impl History {
         Some(RaftMessage { kind, term, reject: !is_granted, ..RaftMessage::default() })
     }
 
-    /// Whether a response that looks like a vote is really a pre-vote. `request` is the one that it
-    /// refers to, if that's known, and `latest_request` is the candidate's latest one to this
-    /// voter.
+    /// Whether a response that looks like a vote is really a pre-vote. If `in_reply_to` doesn't
+    /// identify the request, this goes by the candidate's latest request to this voter.
     fn is_unmarked_pre_vote(
         &self,
-        request: Option<Request>,
+        replied_request: Option<Request>,
         latest_request: Request,
         reported_term: u64,
     ) -> bool {
-        if let Some(request) = request {
-            return request.rpc == Rpc::PreVote;
+        if let Some(replied_request) = replied_request {
+            return replied_request.rpc == Rpc::PreVote;
         }
 
         // If the two responses look alike, assume a pre-vote unless the candidate's latest request
         // was for a real vote in this term.
-        let look_alike = self.uses_pre_vote && !self.marks_pre_vote_responses;
+        let responses_look_alike = self.uses_pre_vote && !self.marks_pre_vote_responses;
         let asked_for_vote =
             latest_request.rpc == Rpc::Vote && latest_request.term == reported_term;
-        look_alike && !asked_for_vote
+        responses_look_alike && !asked_for_vote
     }
 }

@@ -94,9 +94,9 @@ impl<'a> LeaderTerm<'a> {
         responses.retain(|response| response.from != self.leader);
 
         // Followers that responded with the leader's own message type would look like leaders.
-        let has_own_type = |response: &&Sample| response.type_name != self.append_type();
+        let is_not_append = |response: &&Sample| response.type_name != self.append_type();
         !responses.is_empty()
-            && responses.iter().all(has_own_type)
+            && responses.iter().all(is_not_append)
             && !self.possible_vote_requests().is_empty()
     }
 }

@@ -34,7 +34,7 @@ pub(super) struct AppendFields<'a> {
     prev_term: &'a str,
     commit: &'a str,
     /// Whether there's enough evidence to accept the guess. An unproven guess is still kept,
-    /// because it shows that its rivals aren't the only explanation.
+    /// because it shows that the other guesses aren't the only explanation.
     pub(super) is_proven: bool,
 }
 
@@ -184,11 +184,11 @@ fn rebuild_log(
 ) -> Option<SortedMap<i64, i64>> {
     let dialect = entry_fields.to_names().to_dialect();
     let mut log = BTreeMap::new();
-    let mut log_end = leader_term.appends[0].number(prev_index_field);
+    let mut last_sent_index = leader_term.appends[0].number(prev_index_field);
 
     for &append in &leader_term.appends {
         let prev_index = append.number(prev_index_field);
-        let leaves_gap = prev_index > log_end;
+        let leaves_gap = prev_index > last_sent_index;
         if leaves_gap {
             return None;
         }
@@ -200,22 +200,22 @@ fn rebuild_log(
             if *earlier_content != content {
                 return None;
             }
-            log_end = log_end.max(index);
+            last_sent_index = last_sent_index.max(index);
         }
     }
     Some(log.into_iter().map(|(index, (term, _))| (index, term)).collect())
 }
 
-/// Checks whether `field` behaves like `prev_log_term`, which always matches the term of the entry
-/// at `prev_log_index`. `log_terms` gives the term at each known index.
+/// Checks whether `prev_term_field` behaves like `prev_log_term`, which always matches the term of
+/// the entry at `prev_log_index`. `log_terms` gives the term at each known index.
 fn check_prev_term(
     leader_term: &LeaderTerm<'_>,
     log_terms: &SortedMap<i64, i64>,
     prev_index_field: &str,
-    field: &str,
+    prev_term_field: &str,
 ) -> Evidence {
     // A field that's never below the leader's term could be just another copy of that term.
-    if leader_term.appends.iter().all(|append| append.number(field) >= leader_term.term) {
+    if leader_term.appends.iter().all(|append| append.number(prev_term_field) >= leader_term.term) {
         return Evidence::RuledOut;
     }
 
@@ -223,7 +223,7 @@ fn check_prev_term(
     for append in &leader_term.appends {
         let prev_index = append.number(prev_index_field);
         let Some(&prev_term) = log_terms.get(&prev_index) else { continue };
-        if append.number(field) != prev_term {
+        if append.number(prev_term_field) != prev_term {
             return Evidence::RuledOut;
         }
         confirmed_indexes.insert(prev_index);
@@ -231,48 +231,48 @@ fn check_prev_term(
     if confirmed_indexes.len() >= MIN_CONFIRMATIONS { Evidence::Proven } else { Evidence::Possible }
 }
 
-/// Checks whether `field` behaves like `leader_commit`, which grows but never passes the entries
-/// sent in earlier requests. As proof, it must repeatedly catch up with those entries, and it must
-/// grow at least once in a request that has no new ones.
+/// Checks whether `field` behaves like `leader_commit`, which grows but never passes the
+/// entries sent in earlier requests. As proof, it must repeatedly catch up with those entries, and
+/// it must grow at least once in a request that has no new ones.
 fn check_commit(leader_term: &LeaderTerm<'_>, prev_index_field: &str, field: &str) -> Evidence {
     let first_commit = leader_term.appends[0].number(field);
     let first_prev_index = leader_term.appends[0].number(prev_index_field);
     let prev_indexes = leader_term.appends.iter().map(|append| append.number(prev_index_field));
     let lowest_prev_index = prev_indexes.min().unwrap_or(first_prev_index);
 
-    // If the log starts at 0, the field may count the committed entries, which makes it 1 too high.
-    let commit_excess = if lowest_prev_index == -1 && first_commit == 0 { 1 } else { 0 };
-    // The program may send the index of the first new entry instead of the one before it, which
-    // makes the log seem 1 longer.
-    let index_excess = if lowest_prev_index == first_commit + 1 { 1 } else { 0 };
+    // In a log that starts at 0, the field may count committed entries rather than give an index.
+    // It would then be 3 when entries 0 to 2 are committed, so subtract 1.
+    let count_correction = if lowest_prev_index == -1 && first_commit == 0 { 1 } else { 0 };
+    // A program may send the first new entry's index as `prev_log_index`. A request with entries 1
+    // to 3 would then seem to end at 4, so subtract 1.
+    let next_index_correction = if lowest_prev_index == first_commit + 1 { 1 } else { 0 };
 
-    // `log_end` is the last index that the earlier requests have sent.
-    let mut log_end = first_prev_index;
+    let mut last_sent_index = first_prev_index;
     let mut highest_commit = first_commit;
-    let mut times_caught_up = 0;
+    let mut times_fully_committed = 0;
     let mut grew_without_new_entries = false;
     for append in &leader_term.appends {
         let commit = append.number(field);
-        if commit - commit_excess > log_end {
+        if commit - count_correction > last_sent_index {
             return Evidence::RuledOut;
         }
 
         let last_index = leader_term.last_index(append, prev_index_field);
         if commit > highest_commit {
             highest_commit = commit;
-            if commit - commit_excess >= log_end - index_excess {
-                times_caught_up += 1;
+            if commit - count_correction >= last_sent_index - next_index_correction {
+                times_fully_committed += 1;
             }
-            if last_index <= log_end {
+            if last_index <= last_sent_index {
                 grew_without_new_entries = true;
             }
         }
-        log_end = log_end.max(last_index);
+        last_sent_index = last_sent_index.max(last_index);
     }
 
     if highest_commit == first_commit {
         Evidence::RuledOut
-    } else if grew_without_new_entries && times_caught_up >= MIN_CONFIRMATIONS {
+    } else if grew_without_new_entries && times_fully_committed >= MIN_CONFIRMATIONS {
         Evidence::Proven
     } else {
         Evidence::Possible

@@ -66,7 +66,7 @@ impl LearnedNames {
         dialect
     }
 
-    /// Counts the fields whose names suit their roles, to break ties between guesses.
+    /// Counts the fields whose names resemble Raft's own, to break ties between guesses.
     fn familiar_name_count(&self) -> usize {
         let is_familiar = |field: Field, name: &str| match field {
             _ if is_builtin_name(field, name) => true,
@@ -253,20 +253,20 @@ struct Guess<'t, 'a> {
 fn learn(samples: &[Sample]) -> Option<LearnedNames> {
     let leader_terms = leader_term::find_all(samples);
 
-    // Guesses that start at the same message are rivals, so at most one of them can be right.
-    let mut rivals_by_start: SortedMap<usize, Vec<Guess<'_, '_>>> = SortedMap::new();
+    // At most one of the guesses about the same first AppendEntries request can be right.
+    let mut guesses_by_first_append: SortedMap<usize, Vec<Guess<'_, '_>>> = SortedMap::new();
     for leader_term in &leader_terms {
-        let rivals = rivals_by_start.or_default(leader_term.first_append);
+        let competing_guesses = guesses_by_first_append.or_default(leader_term.first_append);
         for fields in log::guess_append_fields(leader_term) {
             let names = fields.to_names(leader_term);
-            rivals.push(Guess { leader_term, fields, names });
+            competing_guesses.push(Guess { leader_term, fields, names });
         }
     }
 
-    // Keep a guess only if it beats its rivals, and then look for the other message types.
+    // Keep the guess with the most familiar names, and then look for the other message types.
     let mut learned = Vec::new();
-    for rivals in rivals_by_start.into_values() {
-        let best = unique_best(rivals, |guess| guess.names.familiar_name_count());
+    for competing_guesses in guesses_by_first_append.into_values() {
+        let best = unique_best(competing_guesses, |guess| guess.names.familiar_name_count());
         if let Some(Guess { leader_term, fields, mut names }) = best
             && fields.is_proven
         {
