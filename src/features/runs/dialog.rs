@@ -74,7 +74,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
         feature = "extras" => html! {
             <SaveAs handles={props.handles.clone()} name={name.clone()} status={status.setter()} />
         },
-        _ => unbuilt::button("Save as…"),
+        _ => unbuilt::button("Save as"),
     };
 
     html! {

@@ -320,5 +320,5 @@ pub(crate) fn open_file_button(session: &Session, on_close: Callback<()>) -> Htm
 
 #[cfg(not(feature = "extras"))]
 pub(crate) fn open_file_button(_: &Session, _: Callback<()>) -> Html {
-    unbuilt::button("Open a file…")
+    unbuilt::button("Open a file")
 }

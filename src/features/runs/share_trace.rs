@@ -37,7 +37,7 @@ pub(crate) fn ShareRecordingDialog(props: &Props) -> Html {
         feature = "extras" => html! {
             <SaveAs handles={props.handles.clone()} name={name.clone()} status={status.setter()} />
         },
-        _ => unbuilt::button("Save as…"),
+        _ => unbuilt::button("Save as"),
     };
 
     html! {

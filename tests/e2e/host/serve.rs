@@ -135,17 +135,16 @@ async fn a_draft_picks_up_the_features_that_it_lacks_without_losing_the_run() ->
         page.submit_set("color", "blue", page.wait_for_leader_except(&[]).await?).await?;
         page.wait_for_response("set color blue", "success").await?;
         page.click_menu_item("Saved runs…").await?;
-        page.wait_for_text("Save as…: still being built").await?;
+        page.wait_for_text("Save as: still being built").await?;
 
         fs::write(folder.join("built"), "")?;
         serve.wait_for_output("app: optimized", 1).await;
-        page.click("button", "Save as…: reload to use it").await?;
+        page.click("button", "Save as: reload to use it").await?;
         page.wait_until_text_gone("reload to use it").await?;
 
         page.wait_for_text("color = blue").await?;
         page.click_menu_item("Saved runs…").await?;
         page.wait_for_text("Save as…").await?;
-        page.wait_until_text_gone("Save as…:").await?;
         Ok(())
     };
     Window::LAPTOP.open_at(&format!("{address}/?speed=1000"), story).await
