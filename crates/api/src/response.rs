@@ -14,7 +14,7 @@ pub struct ApiResponse {
     pub revision: Option<Revision>,
 }
 
-/// What a response says. An error is sent as plain text, and everything else as JSON with status 200.
+/// The body of a response. An error is sent as plain text, and anything else with status 200.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ResponseBody {
     /// A change that has nothing else to report.

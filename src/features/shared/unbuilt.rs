@@ -1,9 +1,9 @@
-//! What a draft of the app shows in place of the features that it leaves out.
+//! Placeholders for the features that a draft of the app leaves out.
 //!
 //! To show the first picture sooner, `cargo xtask serve` starts with a build that lacks the Cargo
 //! feature `extras`: grading, opening files, and exports. The whole app follows in the background.
-//! A tab picks it up by reloading, which restores the user's run. It never reloads by itself,
-//! because a class may be watching.
+//! The user gets it by reloading, and keeps their run. We don't reload automatically, because a
+//! class may be watching.
 
 use wasm_bindgen_futures::spawn_local;
 use yew::{Html, Properties, component, html, use_effect_with, use_state_eq};

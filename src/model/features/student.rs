@@ -46,7 +46,7 @@ pub(crate) struct Student {
     pub(crate) generation: u32,
     /// Whether the browser stored the latest update. If not, it lasts until the tab is closed.
     pub(crate) is_saved: bool,
-    /// What the user has to answer before the latest sign-in can be carried out.
+    /// The question that the user has to answer to finish signing in.
     pub(crate) question: Option<SignInQuestion>,
     reported_problem: Option<StorageProblem>,
 }
@@ -57,7 +57,7 @@ impl Student {
     }
 }
 
-/// What components can read. Reading may complete the records that earlier releases stored.
+/// The queries that components use. They may also migrate records that earlier releases stored.
 impl AppState {
     /// Returns `None` if the app keeps no records, as in a slide.
     #[inline(never)]

@@ -1,7 +1,7 @@
 //! Speeds up the first development build of the app and of wasm-bindgen by making it a *draft*.
 //!
 //! A draft is mostly unoptimized and isn't incremental. Its animations are just as smooth, but
-//! searches and rebuilds are slow, and the app lacks a few features (`src/features/shared/unbuilt.rs`).
+//! searches and rebuilds are slow, and the app lacks the Cargo feature `extras`.
 //! `cargo xtask serve` therefore builds both again in the background, and every command uses the
 //! optimized build from then on.
 //!

@@ -31,7 +31,7 @@ const PREFERRED_LEADER: NodeId = NodeId(1);
 const OFF_SCRIPT: &str = "The run has left the script, so this step no longer describes it. You \
     can keep experimenting, or rewind and continue.";
 
-/// What the panel shows for the current step.
+/// The current step, as the guide's panel displays it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
     pub title: &'static str,

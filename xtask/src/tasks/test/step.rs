@@ -214,7 +214,8 @@ pub(super) const STEPS: &[Step] = &[
         name: "draft",
         description: "check that the app compiles without the features that a draft leaves out",
         suite: Suite::Extended,
-        lane: Lane::Native,
+        // It overwrites the module that the `trunk` step serves, so they can't run at once.
+        lane: Lane::Browser,
         has_tests: false,
         needs: || vec![rust_target(WASM_TARGET)],
         run: |job| job.log.run(&mut cargo_for_app(job.toolbox, "build", "draft", DEFAULT_PROFILE)?),
